@@ -4,9 +4,15 @@ SHELL := /bin/bash
 .SHELLFLAGS := -euo pipefail -c
 .DEFAULT_GOAL := help
 
-# The C libraries, what finds them, and what tests and their runner call.
+# The C libraries, what finds them, and what tests and their runner call. Tests compile C under gcc's sanitizers.
 PACKAGES := librocksdb-dev libssl-dev libsqlite3-dev libyaml-dev libgfshare-dev libp11-kit-dev pkg-config openssl
-TEST_PACKAGES := python3 python3-venv curl jq xz-utils iproute2
+TEST_PACKAGES := python3 python3-venv curl jq xz-utils iproute2 gcc libasan8 libubsan1 binutils
+LINT_PACKAGES := shellcheck clang-format-16 cppcheck
+# Foreign clients and servers, a browser, a TPM, and the libraries of the collectors.
+INTEROP_PACKAGES := golang-go golang-google-grpc-dev softhsm2 opensc openssh-client putty-tools
+INTEROP_PACKAGES += chromium chromium-driver fonts-dejavu-core
+INTEROP_PACKAGES += swtpm tpm2-tools libtpm2-pkcs11-1 libtpm2-pkcs11-tools libtss2-tcti-swtpm0
+INTEROP_PACKAGES += libestr0 libfastjson4 liblognorm5 liblua5.3-0 libopentracing-c-wrapper0
 
 # The two configurations; CONTRIBUTING.md says which target uses which.
 QUICK := .build/debug
@@ -44,7 +50,7 @@ export DEBUG_INFO ?= no
 .PHONY: screenshot deps-moto deps-key-services deps-kubernetes deps-kmip released
 .PHONY: build build-tests programs quick-programs quick-tests test demo demo-kubernetes up down status
 .PHONY: verify verify-all conformance sim mutants fuzz bench chaos compare-calls check fmt lint protos tidy clean
-.PHONY: deps-pkcs11
+.PHONY: deps-pkcs11 deps-ci-debian deps-ci deps-validator
 .PHONY: package test-package test-kubernetes test-monitoring
 
 # Builds share one folder, and tests need the machine to themselves.
@@ -66,21 +72,17 @@ deps-protos:
 	@tools/install-packages protobuf-compiler
 
 deps-lint: deps-python
-	@tools/install-packages shellcheck clang-format-16 cppcheck
+	@tools/install-packages $(LINT_PACKAGES)
 	@tools/install-web-linters
 
 deps-moto: deps-test
 	@tools/install-python .build/moto 'moto[s3]==5.2.*' 'flask==3.*' 'flask-cors==6.*'
 
 deps-interop: deps-python deps-moto ## install the foreign clients and servers without which some tests are skipped
-	@tools/install-packages golang-go golang-google-grpc-dev softhsm2 opensc
-	@tools/install-packages jq openssh-client putty-tools
-	@tools/install-packages chromium chromium-driver fonts-dejavu-core
-	@tools/install-packages swtpm tpm2-tools libtpm2-pkcs11-1 libtpm2-pkcs11-tools libtss2-tcti-swtpm0
+	@tools/install-packages $(INTEROP_PACKAGES)
 	@tools/install-python $(PYTHON) --requirement tools/requirements-interop.txt
 	@tools/install-grpcurl
 	@tools/install-python .build/cryptography 'cryptography==48.*'
-	@tools/install-packages libestr0 libfastjson4 liblognorm5 liblua5.3-0 libopentracing-c-wrapper0
 	@$(MAKE) --no-print-directory --silent $(COLLECTORS)/usr/sbin/rsyslogd $(COLLECTORS)/usr/sbin/haproxy
 
 # Unpacked only: installing the packages would start servers.
@@ -177,9 +179,11 @@ test-package: ## as root: install what is in DIST on bare Debian machines by the
 
 VALIDATOR := .build/validator
 
-test-kubernetes: ## check chart and manifests against the API's schemas; needs helm
+deps-validator:
 	@tools/install-packages python3-venv
 	@tools/install-python $(VALIDATOR) kubernetes-validate==1.37.0
+
+test-kubernetes: deps-validator ## check chart and manifests against the API's schemas; needs helm
 	@PATH="$(abspath $(VALIDATOR))/bin:$$PATH" packaging/test-kubernetes
 
 PROMTOOL := .build/prometheus/usr/bin/promtool
@@ -188,6 +192,12 @@ PROMTOOL := .build/prometheus/usr/bin/promtool
 $(PROMTOOL):
 	mkdir -p .build/prometheus
 	cd .build/prometheus && apt-get download -qq prometheus && dpkg-deb --extract prometheus_*.deb .
+
+# CI installs Debian's packages in one run of apt. The rest changes no file of the system, so it may go on during a build.
+deps-ci-debian:
+	@tools/install-packages $(PACKAGES) $(TEST_PACKAGES) $(LINT_PACKAGES) $(INTEROP_PACKAGES)
+
+deps-ci: deps-lint deps-interop deps-kubernetes deps-validator $(PROMTOOL)
 
 test-monitoring: $(PROMTOOL) ## check and test the alert rules, and parse the dashboard's queries
 	@tools/install-packages jq
@@ -291,7 +301,7 @@ lint: deps-lint ## run the linters and type checkers of every language
 	tools/lint
 
 tidy: deps-test quick-tests
-	@$(TOOL) test_runner --build $(QUICK) --filter '^TidyTests\.'
+	@$(TOOL) test_runner --build $(QUICK) --only units --filter '^TidyTests\.'
 
 protos: deps ## generate each Generated folder from the Protos beside it, and the descriptor set
 	@tools/protos generate
