@@ -170,6 +170,21 @@ def test_locate_counts_an_absent_date_as_the_latest_one(client):
     assert client.locate(group, ("Contact Information", never[1])) == []
 
 
+def test_locate_reads_the_conditions_inside_a_template(client):
+    speaker = client.speaking(V10)
+    group, label = ("Object Group", fresh()), name(fresh())
+    named, other = speaker.create(group, label), speaker.create(group)
+
+    def locate(*payload):
+        return speaker.call("Locate", *payload).values(Tag.UniqueIdentifier)
+
+    assert locate(speaker.template(group)) == [named, other]
+    assert locate(*speaker.search(group), speaker.template(label)) == [named]
+    assert locate(*speaker.search(name(fresh())), speaker.template(group)) == []
+    with refused("InvalidField"):
+        locate(item(Tag.TemplateAttribute, fields(Name=label[1])))
+
+
 def test_locate_refuses_a_digest_and_does_not_claim_that_the_key_is_absent(client):
     [digest] = client.values(client.create(), "Digest")
     with refused("FeatureNotSupported"):

@@ -15,7 +15,7 @@ struct AttributeName: Sendable {
         case readOnly
         /// Setting it activates the object.
         case activation
-        /// Nothing would enforce it, so it is not stored.
+        /// It is not stored, because a client could take it for a restriction that something enforces.
         case unsupported
     }
 
@@ -113,7 +113,7 @@ struct AttributeName: Sendable {
     /// The failure for a client that sets an attribute whose rule is `unsupported`.
     var unsupported: KMIPFailure {
         .unsupported(
-            "the attribute \(self)", instead: "nothing would enforce it, so leave it out or use an x- attribute")
+            "the attribute \(self)", instead: "leave it out, or store its value in an x- attribute")
     }
 
     /// The failure for a client that changes what it may not.

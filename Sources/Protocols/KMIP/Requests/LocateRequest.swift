@@ -48,8 +48,8 @@ struct LocateRequest: Sendable {
         guard try payload.optional(.objectGroupMember) == nil else {
             throw KMIPFailure.unsupported("Object Group Member", instead: "locate by Object Group alone")
         }
-        try payload.allowOnly(
-            [.maximumItems, .offsetItems, .storageStatusMask, version < .v20 ? .attribute : .attributes])
+        let containers: [TTLVTag] = version < .v20 ? [.attribute, .templateAttribute] : [.attributes]
+        try payload.allowOnly([.maximumItems, .offsetItems, .storageStatusMask] + containers)
         self.version = version
         offset = Int(try payload.optional(.offsetItems)?.integer() ?? 0)
         maximumItems = Int(try payload.optional(.maximumItems)?.integer() ?? .max)
@@ -58,7 +58,12 @@ struct LocateRequest: Sendable {
         guard offset >= 0, maximumItems >= 0 else {
             throw KMIPFailure(.invalidField, "Offset Items or Maximum Items is negative")
         }
-        let attributes = try Attribute.all(within: payload, in: version)
+        var attributes = try Attribute.all(within: payload, in: version)
+        // FortiGate puts its conditions into a Template-Attribute, which the standard does not have here.
+        if let template = try payload.optional(.templateAttribute) {
+            try template.allowOnly([.attribute])
+            attributes += try Attribute.all(within: template, in: version)
+        }
         guard attributes.count <= Self.maximumConditions else {
             throw KMIPFailure(.invalidField, "Locate accepts at most \(Self.maximumConditions) attributes")
         }
