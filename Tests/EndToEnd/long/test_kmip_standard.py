@@ -32,7 +32,7 @@ from kmip_messages import (
 )
 
 CONTINUE = Enum(1)
-PKCS8, TRANSPARENT = Enum(4), Enum(7)
+PKCS1, PKCS8, TRANSPARENT = Enum(3), Enum(4), Enum(7)
 SOFTWARE, HARDWARE = 1, 2
 UNSPECIFIED_GENERATOR = tuple(fields(RNGAlgorithm=Enum(1)))
 
@@ -48,8 +48,8 @@ def client(kmip_site, caller):
         yield Client(connection)
 
 
-def private_key(client):
-    attributes = ("Cryptographic Algorithm", Enum(RSA)), ("Cryptographic Length", 2048)
+def private_key(client, bits=2048):
+    attributes = ("Cryptographic Algorithm", Enum(RSA)), ("Cryptographic Length", bits)
     mask = client.template(("Cryptographic Usage Mask", SIGN), of="PrivateKey")
     return client.call("CreateKeyPair", client.template(*attributes, of="Common"), mask)[Tag.PrivateKeyUniqueIdentifier]
 
@@ -76,7 +76,7 @@ def test_a_client_that_names_no_attributes_gets_those_that_pykmip_can_read(clien
 
 def test_a_key_that_was_never_outside_has_a_digest_for_every_reader(kmip_site, caller, client):
     kept = ("Sensitive", True)
-    inside = [client.create(kept), client.create(kept), private_key(client)]
+    inside = [client.create(kept), client.create(kept), private_key(client), private_key(client, 3072)]
     outside = [client.create(), client.register(os.urandom(32), kept)]
     with kmip_site.connect(kmip_site.caller(tenant=caller.tenant, releasable=False, actions=["read"])) as connection:
         reader = Client(connection)
@@ -84,8 +84,8 @@ def test_a_key_that_was_never_outside_has_a_digest_for_every_reader(kmip_site, c
         for made in outside:
             assert reader.values(made, "Digest") == []
             assert "Digest" not in [entry[Tag.AttributeName] for entry in reader.attributes(made)]
-    assert len({digest[Tag.DigestValue] for digest in digests}) == 3
-    assert [digest[Tag.KeyFormatType] for digest in digests] == [RAW, RAW, PKCS8.number]
+    assert len({digest[Tag.DigestValue] for digest in digests}) == 4
+    assert [digest[Tag.KeyFormatType] for digest in digests] == [RAW, RAW, PKCS1.number, PKCS1.number]
 
 
 def test_a_generated_key_names_the_generator_that_query_names(client):

@@ -36,8 +36,7 @@ extension ManagedObject {
         switch kind {
         case .symmetricKey: .raw
         case .secret: secretFormat.flatMap { KMIPKeyFormat(rawValue: $0.keyFormat) } ?? .opaque
-        case .privateKey: .pkcs8
-        case .publicKey: .pkcs1
+        case .privateKey, .publicKey: .pkcs1
         }
     }
 

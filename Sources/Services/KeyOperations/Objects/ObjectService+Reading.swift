@@ -1,5 +1,6 @@
 import Audit
 import KeyCrypto
+import KeyFormats
 package import KeyModel
 import KeyReplication
 import ServiceCore
@@ -125,8 +126,11 @@ extension ObjectService {
         else { return nil }
         let secret = try core.materials.secret(of: version, in: key, at: runtime, now: monotonicNow())
         return try await WorkerPool.operations.run(for: key.name) { _ in
-            if object.kind == .publicKey { return try sha256(of: key.algorithm.keyType.rsaPublicKey(of: secret)) }
-            return try secret.withUnsafeBytes { try SHA256Digest.hash(contentsOf: $0) }
+            switch object.kind {
+            case .publicKey: try sha256(of: key.algorithm.keyType.rsaPublicKey(of: secret))
+            case .privateKey: try PrivateKeyInfo.digestOfRSAPrivateKey(in: secret)
+            case .symmetricKey, .secret: try secret.withUnsafeBytes { try SHA256Digest.hash(contentsOf: $0) }
+            }
         }
     }
 
