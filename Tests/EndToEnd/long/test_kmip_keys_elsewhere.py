@@ -161,15 +161,18 @@ def test_no_raw_key_and_no_binding_is_made_before_the_upgrade_is_finished(progra
             federation.kill(node)
             federation.start(node)
         kmip = KMIPSite(federation)
+        context = kmip.context(client)
+        # The certificates that release 0.2 has issued name no host.
+        context.check_hostname = False
         for line in (create, bind):
             site.told(line, "finish the upgrade first")
         assert site.json("kmip list eu") == []
-        assert visit(kmip, client).startswith(UNBOUND)
+        assert visit(kmip, context).startswith(UNBOUND)
 
         site.insist("cluster upgrade")
         site.insist(create)
         site.insist(bind)
-        assert visit(kmip, client).startswith(DENIED)
+        assert visit(kmip, context).startswith(DENIED)
 
 
 def test_the_console_shows_attributes_and_releases_and_creates_a_releasable_key(guest, start_console, browser):
