@@ -38,7 +38,8 @@ class Reader:
 
     def run(self, *command, check=True, **variables):
         variables |= environment(self.federation)
-        return run_command([str(word) for word in command], folder=self.folder, environment=variables, check=check)
+        words = [str(word) for word in command]
+        return run_command(words, folder=self.folder, environment=variables, stdin=b"", check=check)
 
     def python(self, program):
         return self.run(PYTHON, "-c", re.sub(r"\b5696\b", str(self.port), program))
