@@ -31,16 +31,17 @@ final class ClientCore {
     }
 
     /// The links to ask for `route`, best first and avoided ones last. Learns the federation first if the route needs
-    /// it.
+    /// it, and again if the route's placement may be newer than the map.
     func withCandidates(_ route: CallRoute, _ body: @escaping (Result<[NodeLink], ClientError>) -> Void) {
         guard !isClosed else { return body(.failure(ClientError(.cancelled, "the client is closed"))) }
         let needsMap = if case .anywhere = route { false } else { configuration.asksOthers }
-        guard needsMap, !isLearned else { return body(found(route)) }
+        guard needsMap, !isLearned || map.unknownPlacement(in: route) != nil else { return body(found(route)) }
         waiting.append { [weak self] in
             guard let self else { return body(.failure(ClientError(.cancelled, "the client is closed"))) }
             body(self.isLearned ? self.found(route) : .failure(self.describeError))
         }
-        refresh()
+        // Calls with a wrong name must not cause a refresh each.
+        if isLearned { refreshSoon() } else { refresh() }
     }
 
     /// The links to all known nodes.

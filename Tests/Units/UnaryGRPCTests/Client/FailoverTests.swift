@@ -160,6 +160,14 @@ import UnaryGRPC
         }
     }
 
+    @Test func `a placement that is newer than the client's map is served at the first call`() async throws {
+        let client = try await federation.patientClient { $0.refreshInterval = .minutes(5) }
+        _ = try await client.encrypt(key: "eu/acme/orders", plaintext: [1], timeout: .minutes(1))
+        for node in federation.nodes { node.description.withLock { $0.placements[1].name = "new" } }
+        let answer = try await client.encrypt(key: "new/acme/orders", plaintext: [1], timeout: .minutes(1))
+        #expect(answer.keyVersion == 7)
+    }
+
     @Test func `the placement is read from a ciphertext's header`() {
         let header: [UInt8] = Array("CLVG".utf8) + [1, 1, 0, 2] + Array("eu".utf8) + [9, 9]
         #expect(CiphertextRoute.placement(ofCiphertext: header) == "eu")
