@@ -1,5 +1,6 @@
-/// A line that may write without a look at whether it did, and why.
+/// A finding that has to stay, and why. Most are lines that write without a look at whether they did.
 struct Exception: Sendable {
+    var rule = Rule.output
     var path: String
     var text: String
     var reason: String
@@ -19,11 +20,14 @@ struct Exception: Sendable {
         Exception(
             path: "Tests/Harness/FederationHarness/Run/MachineMonitor.swift", text: "pwrite(",
             reason: "the time that it takes is all that is wanted"),
+        Exception(
+            rule: .fileSize, path: "Sources/Keys/KeyModel/Refusals/Refusal+Reason.swift", text: "enum Reason",
+            reason: "the file has only the cases of one enum, which Swift cannot split"),
     ]
 
     private static let unheard = "when standard error takes nothing, nobody is left who could be told"
 
     func covers(_ finding: Finding, line: String) -> Bool {
-        finding.rule == .output && finding.path == path && line.contains(text)
+        finding.rule == rule && finding.path == path && (rule == .fileSize || line.contains(text))
     }
 }

@@ -1,7 +1,7 @@
 /// A key, or one half of a key pair, as KMIP clients see it.
 package struct ManagedObject: Hashable, Sendable {
+    /// The types of KMIP's objects that Claviger has.
     package enum Kind: Hashable, Sendable { case symmetricKey, secret, privateKey, publicKey }
-
     /// A disabled key keeps its state.
     package enum State: Hashable, Sendable { case preActive, active, deactivated, compromised }
 

@@ -21,7 +21,8 @@ extension ObjectService {
                 try Self.requireReleasable(object, to: caller, call: &call)
                 return object.obstacleToRelease(at: call.time).map { KMSError($0, to: "be fetched") }
             }
-            return (object, try await contents(of: object, at: runtime, call: &calls[0]))
+            let contents = try await contents(of: object, at: runtime, call: &calls[0])
+            return (object, contents)
         }
     }
 
