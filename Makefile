@@ -193,7 +193,7 @@ $(PROMTOOL):
 	mkdir -p .build/prometheus
 	cd .build/prometheus && apt-get download -qq prometheus && dpkg-deb --extract prometheus_*.deb .
 
-# CI installs Debian's packages in one run of apt. The rest changes no file of the system, so it may go on during a build.
+# CI installs Debian's packages in one run of apt. The rest changes no file of the system, so it can overlap a build.
 deps-ci-debian:
 	@tools/install-packages $(PACKAGES) $(TEST_PACKAGES) $(LINT_PACKAGES) $(INTEROP_PACKAGES)
 
