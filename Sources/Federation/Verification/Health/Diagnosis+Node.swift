@@ -86,7 +86,7 @@ extension Diagnosis {
             .joined(separator: ", ")
         for seal in seals where seal.isRewrapFailing && seal.proof != .failed {
             add(
-                .warning, .seal, node, "seal \(seal.name) cannot follow the rotation of its key",
+                .warning, .seal, node, "seal \(seal.name) cannot wrap with its key, so it cannot follow a rotation",
                 advice: "destroy no version of the key; run 'claviger seal rewrap' on the node's machine for the cause")
         }
         let advice = "do not restart the node; run 'claviger seal list' on its machine to see what is wrong"
