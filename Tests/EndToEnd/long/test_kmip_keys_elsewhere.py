@@ -77,8 +77,10 @@ def test_other_protocols_manage_a_raw_key_and_can_do_nothing_else_with_it(acme):
             client.get(current)
         site.claviger(f"key enable {key}")
         assert client.get(current) == MATERIAL
-    copy = site.claviger(f"key import eu/acme/copy --algorithm raw-aes-256 {importing}", check=False)
-    assert "cannot be imported" in copy.stderr
+    # Without --material it is the node that refuses.
+    for source in [importing, "--wrapping-key eu/acme/inbound"]:
+        copy = site.claviger(f"key import eu/acme/copy --algorithm raw-aes-256 {source}", stdin=sealed, check=False)
+        assert "cannot be imported" in copy.stderr, source
     assert not {identifier, secret} & {key["KeyId"] for key in kms.list_keys()["Keys"]}
 
 
@@ -180,7 +182,7 @@ def test_the_console_shows_attributes_and_releases_and_creates_a_releasable_key(
     identifier = client.create(name(MARKUP))
     client.get(identifier)
     console = start_console(guest.site.federation)
-    browser.log_in(console, f"/keys?placement=eu&begins={guest.scope}")
+    browser.log_in(console, f"/keys?placement=eu&begins={guest.caller.tenant}/")
     browser.click(guest.key(identifier).removeprefix("eu/"), "td a")
     browser.find("h1", "pre-active")
     assert {identifier, MARKUP} <= set(column(browser, 2, "KMIP attributes"))

@@ -120,6 +120,10 @@ extension KeyCommand {
         ) {
             var wrapping = Claviger_V1_KeyReference(wrappingKey)
             guard let material else { return (try Input.wrappedMaterial(), wrapping) }
+            // The node would refuse these too, but only after the file had been read as a private key.
+            guard !algorithm.hasPrefix("raw-aes"), algorithm != "secret" else {
+                throw CommandFailure("a key of \(algorithm) cannot be imported: a KMIP client registers it")
+            }
             let isSymmetric = algorithm.hasPrefix("aes") || algorithm.hasPrefix("hmac")
             let secret =
                 isSymmetric
