@@ -210,6 +210,16 @@ def test_unfinished_large_messages_are_limited_for_each_binding(site):
     wait_for("the connections that have ended no longer count", is_served)
 
 
+def test_an_unfinished_message_ends_its_connection_and_an_idle_one_stays(site):
+    caller = site.caller()
+    with site.connect(caller) as idle, site.connect(caller) as unfinished:
+        assert ask(idle) == SERVED
+        unfinished.sendall(locate()[:-1])
+        unfinished.settimeout(300)
+        assert has_ended(unfinished)
+        assert ask(idle) == SERVED
+
+
 def test_a_port_shows_another_certificate_and_keeps_it_if_the_next_is_broken(site, tmp_path):
     caller = site.caller()
     node = HOLDERS[2]
