@@ -38,7 +38,8 @@ class Reader:
 
     def run(self, *command, check=True, **variables):
         variables |= environment(self.federation)
-        return run_command([str(word) for word in command], folder=self.folder, environment=variables, check=check)
+        words = [str(word) for word in command]
+        return run_command(words, folder=self.folder, environment=variables, stdin=b"", check=check)
 
     def python(self, program):
         return self.run(PYTHON, "-c", re.sub(r"\b5696\b", str(self.port), program))
@@ -88,7 +89,6 @@ def reader(programs):
         topology = three_nodes(federation.folder)
         KMIPSite.prepare(federation, topology)
         federation.up(topology)
-        federation.allow(placement="eu", tenant="acme", actions=["manage", "read"])
         reader = Reader(KMIPSite(federation))
         reader.run("bash", "-euc", *snippets("Connect a client"))
         cleanup.enter_context(reader.balancer())

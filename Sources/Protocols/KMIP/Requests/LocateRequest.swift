@@ -2,7 +2,7 @@ import KeyModel
 import KeyOperations
 import TTLV
 
-/// What Locate searches for. An object must meet every condition, so an attribute that it lacks excludes it.
+/// What Locate searches for. An object must meet every condition.
 struct LocateRequest: Sendable {
     private enum Condition: Sendable {
         case equals(TTLVItem)
@@ -13,7 +13,13 @@ struct LocateRequest: Sendable {
         /// The standard makes a range of a date that the request has twice.
         case within(ClosedRange<Int64>)
 
-        func isMet(by item: TTLVItem) -> Bool {
+        func isMet(byOneOf instances: [Attribute]) -> Bool {
+            // The standard counts a date that an object lacks as the latest possible one.
+            if instances.isEmpty, case .within(let range) = self { return range.contains(.max) }
+            return instances.contains { isMet(by: $0.content) }
+        }
+
+        private func isMet(by item: TTLVItem) -> Bool {
             switch (self, item.value) {
             case (.equals(let wanted), _): wanted == item
             case (.hasFields(let wanted), .structure(let fields)): wanted.allSatisfy(fields.contains)
@@ -42,8 +48,8 @@ struct LocateRequest: Sendable {
         guard try payload.optional(.objectGroupMember) == nil else {
             throw KMIPFailure.unsupported("Object Group Member", instead: "locate by Object Group alone")
         }
-        try payload.allowOnly(
-            [.maximumItems, .offsetItems, .storageStatusMask, version < .v20 ? .attribute : .attributes])
+        let containers: [TTLVTag] = version < .v20 ? [.attribute, .templateAttribute] : [.attributes]
+        try payload.allowOnly([.maximumItems, .offsetItems, .storageStatusMask] + containers)
         self.version = version
         offset = Int(try payload.optional(.offsetItems)?.integer() ?? 0)
         maximumItems = Int(try payload.optional(.maximumItems)?.integer() ?? .max)
@@ -52,7 +58,12 @@ struct LocateRequest: Sendable {
         guard offset >= 0, maximumItems >= 0 else {
             throw KMIPFailure(.invalidField, "Offset Items or Maximum Items is negative")
         }
-        let attributes = try Attribute.all(within: payload, in: version)
+        var attributes = try Attribute.all(within: payload, in: version)
+        // FortiGate puts its conditions into a Template-Attribute, which the standard does not have here.
+        if let template = try payload.optional(.templateAttribute) {
+            try template.allowOnly([.attribute])
+            attributes += try Attribute.all(within: template, in: version)
+        }
         guard attributes.count <= Self.maximumConditions else {
             throw KMIPFailure(.invalidField, "Locate accepts at most \(Self.maximumConditions) attributes")
         }
@@ -60,6 +71,10 @@ struct LocateRequest: Sendable {
     }
 
     private mutating func add(_ attribute: Attribute, of all: [Attribute]) throws {
+        // Digests are not stored, and an empty list would claim that no such key exists.
+        guard attribute.name.tag != .digest else {
+            throw KMIPFailure.unsupported("locating by Digest", instead: "locate by Name or by another attribute")
+        }
         // Comparing a long value with every object would be costly. The factor leaves room for tags and lengths.
         if attribute.content.encodedSize > 2 * KeyAttribute.maximumBytes { canMatch = false }
         var condition = Condition.equals(attribute.content)
@@ -73,9 +88,9 @@ struct LocateRequest: Sendable {
                 name = Array(text.utf8)
             }
         case .integer(let mask) where attribute.name.tag == .cryptographicUsageMask: condition = .hasBits(mask)
-        case .dateTime where attribute.name.tag != nil:
+        case .dateTime(let date) where attribute.name.isStandardDate:
             let dates = all.filter { $0.name == attribute.name }.compactMap { try? $0.content.dateTime() }.sorted()
-            if dates.count == 2 { condition = .within(dates[0]...dates[1]) }
+            condition = .within(dates.count == 2 ? dates[0]...dates[1] : date...date)
         default: break
         }
         conditions.append((attribute.name, condition))
@@ -89,7 +104,7 @@ struct LocateRequest: Sendable {
         ObjectQuery(name: name, offset: offset, limit: min(maximumItems, limit), countsAll: countsAll) { object in
             canMatch
                 && conditions.allSatisfy { name, condition in
-                    object.instances(of: name, in: version).contains { condition.isMet(by: $0.content) }
+                    condition.isMet(byOneOf: object.instances(of: name, in: version))
                 }
         }
     }
