@@ -90,6 +90,8 @@ package final class ReportService: Sendable {
                     source.usage = image.usage
                     let resources = image.resources
                     source.secrets = resources.compactMap { [now = source.now] in ReportedSecret($0, at: now) }
+                    source.partners = Partner.all(among: resources)
+                    source.subscriptions = image.subscriptions
                     if kind == .access { try source.addAccess(among: resources, kinds: self.core.resourceCatalog) }
                     if !visibility.isComplete { source.restrict(to: visibility, in: runtime.view) }
                     return source.report(kind, against: policy, tenant: tenant)
@@ -257,6 +259,11 @@ extension ReportSource {
         loginRoles = loginRoles.filter { showsAll($0.tenant) }
         tokens = tokens.filter { showsAll($0.tenant) }
         bindings = bindings.filter { showsAll($0.binding.tenant) }
+        let sharing = Set(keys.flatMap { $0.publications.map(\.partner) + [$0.origin?.partner].compactMap(\.self) })
+        partners = partners.filter { sharing.contains($0.name) }
+        subscriptions = subscriptions.filter { subscription in
+            subscription.key.map(ids.contains) ?? showsAll(subscription.name.tenant)
+        }
         limits = limits.filter { visibility.shows($0, in: view) }
         policies = visibility.filter(policies, keys: keys)
     }

@@ -4,6 +4,7 @@ package enum Check: String, Hashable, Sendable, CaseIterable {
     case epochKeyMissing, turnoverOverdue, sharesNotWiped, backupOverdue, rotationOverdue, destructionOverdue
     /// This and what follows is looked at by reports only.
     case formerHolderNotWiped, backupTooOld, tooFewApprovers, grantTooLong
+    case partnerOutside, partnerNotWiped
     case algorithmNotAllowed, tooWeak, notPostQuantum, versionTooOld, exportable, compromised
 
     /// What every holder looks at all the time.
@@ -28,6 +29,8 @@ package enum Check: String, Hashable, Sendable, CaseIterable {
         case .backupTooOld: "no backup within maxBackupAge"
         case .tooFewApprovers: "changes need fewer approvals than minApprovals"
         case .grantTooLong: "grants that last beyond maxGrantTerm from now"
+        case .partnerOutside: "copies at a partner that has declared a jurisdiction that the placement does not allow"
+        case .partnerNotWiped: "destroyed or revoked copies whose wipe at a partner is neither declared nor attested"
         case .algorithmNotAllowed: "keys of an algorithm that the policy does not list"
         case .tooWeak: "keys with fewer bits of security than minStrength"
         case .notPostQuantum: "keys that a quantum computer would break"

@@ -3,6 +3,8 @@ package import KeyModel
 extension Key {
     /// Whether a bound of the policy is passed by more than nodes need to notice it and rotate.
     package func isOverdue(for policy: RotationPolicy, usage: KeyUsage?, at now: Int64) -> Bool {
+        // Only its owner rotates a copy, and carries out its destruction.
+        guard origin == nil else { return false }
         if let pending = pendingVersion { return isEnabled && pending.createdAt < now - PlacementState.grace }
         func widened(_ bound: UInt64, by margin: UInt64) -> UInt64 { bound == 0 ? 0 : bound + min(margin, ~bound) }
         let late = RotationPolicy(
@@ -13,11 +15,27 @@ extension Key {
 
     /// Whether a version has outlived its date by a day. Time without a leader does not count for a deadline.
     package func isOverdueForDestruction(at now: Int64) -> Bool {
-        versions.contains { $0.deadlines.contains { $0.date < now - Milliseconds.day } }
+        origin == nil && versions.contains { $0.deadlines.contains { $0.date < now - Milliseconds.day } }
+    }
+
+    /// Whether the partner was given a version whose wipe nobody has reported.
+    package func mayHaveCopy(at partner: String) -> Bool { versions.contains { $0.mayHaveCopy(at: partner) } }
+
+    /// Since when the partner has owed the wipe of a version, in milliseconds since 1970. Nil if it owes none.
+    package func wipeAwaitedSince(under publication: Publication) -> Int64? {
+        let revokedAt = publication.state == .revoked ? publication.endedAt : nil
+        let held = versions.filter { $0.mayHaveCopy(at: publication.partner) }
+        return held.flatMap { [$0.destruction?.destroyedAt, revokedAt] }.compactMap(\.self).min()
     }
 
     /// Whether some version is not destroyed.
     var hasMaterial: Bool { versions.contains { $0.state != .destroyed } }
+}
+
+extension KeyVersion {
+    fileprivate func mayHaveCopy(at partner: String) -> Bool {
+        delivery(to: partner).map { $0.wipe.goneFromStores == nil } ?? false
+    }
 }
 
 extension Algorithm {

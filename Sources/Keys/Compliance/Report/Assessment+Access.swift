@@ -4,7 +4,7 @@ import KeyModel
 extension Assessment {
     var accessTables: [Report.Table] {
         [roles, statements, grantList, limits, principals, rights, uses, credentials]
-            + [secretRights, loginRoles, issuedTokens, kmipBindings]
+            + [secretRights, loginRoles, issuedTokens, kmipBindings, partnerAuthorities]
     }
 
     var namedStatements: [(name: String, statement: PolicyStatement)] {
@@ -88,13 +88,13 @@ extension Assessment {
     }
 
     private var rights: Report.Table {
-        let using = Set(ActionGroup.use.actions + [.exportKey, .releaseKey]).subtracting([.generateRandom])
+        let using = Set(ActionGroup.use.actions + [.exportKey, .releaseKey, .publishKey]).subtracting([.generateRandom])
         let relevant = namedStatements.filter { !using.isDisjoint(with: $0.statement.actions.flatMap(\.actions)) }
         return Report.Table(
             "keys", ["key", "allowedBy", "forbiddenBy", "grantedTo", "tags"],
             note:
-                "Statements that select the key and name a use, its export or its release. Each holds for its own "
-                + "principals, actions and context; `claviger policy explain` decides one case.", of: keys
+                "Statements that select the key and name a use, its export, its publication or its release. Each holds "
+                + "for its own principals, actions and context; `claviger policy explain` decides one case.", of: keys
         ) { key in
             let target = AccessTarget(key.name, tags: key.tags)
             let matching = relevant.filter { $0.statement.keys.matches(target) }

@@ -16,7 +16,11 @@ enum Topic: String, CaseIterable {
 
     var checks: [Check] {
         switch self {
-        case .location: [.holderOutside, .epochKeyOutside, .destinationOutside, .formerHolderNotWiped]
+        case .location:
+            [
+                .holderOutside, .epochKeyOutside, .destinationOutside, .formerHolderNotWiped, .partnerOutside,
+                .partnerNotWiped,
+            ]
         case .redundancy: [.tooFewHolders, .regionHasMajority, .cloudHasMajority, .epochKeyMissing]
         case .backup: [.backupOverdue, .backupTooOld]
         case .custody: [.sharesNotWiped]
@@ -73,6 +77,7 @@ extension Assessment {
             let places = Set(holders.flatMap(\.jurisdictions) + backup.destinations.flatMap(\.jurisdictions)).sorted()
             return "allowed: \(state.rule.allowedJurisdictions.joined(separator: ", ")); holders: \(holders.count); "
                 + "backup destinations: \(backup.destinations.count); all under: \(places.joined(separator: ", "))"
+                + partnerEvidence
         case .redundancy:
             return "holders: \(holders.count) of \(state.rule.replicas); regions: \(Set(holders.map(\.region)).count)"
         case .backup: return "\(state.lastBackup); interval: \(TimeText.period(backup.interval))"

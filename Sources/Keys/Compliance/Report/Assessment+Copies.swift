@@ -13,9 +13,11 @@ extension Assessment {
     /// The part of the verdict that counts such versions; empty if there is none.
     var copyVerdict: String {
         var imported = 0
+        var delivered = 0
         var answers: [ExportEvidence.Answer: Int] = [:]
         for key in keys where key.isImported || key.isExportable {
             imported += key.versions.count(where: key.wasImported(_:))
+            delivered += key.versions.count { !$0.deliveries.isEmpty }
             for version in key.versions { answers[evidence(of: version, in: key).answer, default: 0] += 1 }
         }
         let releasable = keys.filter(\.isReleasable)
@@ -23,6 +25,7 @@ extension Assessment {
         let counts: [(count: Int, what: String)] = [
             (answers[.yes] ?? 0, "exported"), (answers[.unknown] ?? 0, "with unknown exports"), (imported, "imported"),
             (released, "released"), (releasable.count - released, "releasable without a recorded release"),
+            (delivered, "given to partners"),
         ]
         return counts.filter { $0.count > 0 }.map { "\(Report.counted($0.count, "version")) \($0.what)" }
             .joined(separator: ", ")
@@ -48,7 +51,7 @@ extension Assessment {
 
     private func releases(of key: Key) -> [KeyUsage.Caller] { source.usage[key.id]?.releases ?? [] }
 
-    private func evidence(of version: KeyVersion, in key: Key) -> ExportEvidence {
+    func evidence(of version: KeyVersion, in key: Key) -> ExportEvidence {
         ExportEvidence(of: version, in: key, lifecycle: state.lifecycle)
     }
 

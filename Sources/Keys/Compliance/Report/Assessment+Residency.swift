@@ -5,7 +5,7 @@ import Sovereignty
 extension Assessment {
     var residencyTables: [Report.Table] {
         [rule, holders, formerHolders, epochKeys, destinations, shares, locations] + copyTables
-            + [secretLocations, seals]
+            + partnerTables + [secretLocations, seals]
     }
 
     private var rule: Report.Table {
@@ -125,17 +125,18 @@ extension Assessment {
             "keys",
             [
                 "key", "created", "usedIn", "formerHolders", "backups", "imported", "exportable", "exported", "state",
-                "tags", "releasable",
+                "tags", "releasable", "partners",
             ],
             note: "Former holders and backups are those that may have had the key, by their dates. A key that is "
-                + "imported, exported or releasable may exist elsewhere too.", of: keys
+                + "imported, exported, releasable or shared with partners may exist elsewhere too.", of: keys
         ) { key in
             [
                 .text(key.name.description), .date(key.createdAt), .list(Set(callers(of: key).map(\.region)).sorted()),
                 .list(former.filter { $0.value >= key.createdAt }.map(\.key)),
-                .list(backups.filter { $0.value >= key.createdAt }.map(\.key)), .flag(key.isImported),
+                .list(backups.filter { key.origin == nil && $0.value >= key.createdAt }.map(\.key)),
+                .flag(key.isImported),
                 .flag(key.isExportable), .text(exportAnswer(of: key).rawValue), .text(key.status(at: now).text),
-                .tags(key.tags), .flag(key.isReleasable),
+                .tags(key.tags), .flag(key.isReleasable), .list(partners(of: key)),
             ]
         }
     }

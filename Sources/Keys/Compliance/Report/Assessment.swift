@@ -37,6 +37,7 @@ struct Assessment {
         }
         for key in keys {
             for check in objections(to: key) { found.add(check, key.name.description) }
+            checkPublications(of: key, &found)
             for grant in grants(on: key) where policy.maxGrantTerm > 0 && grant.expiresAt > now + policy.maxGrantTerm {
                 found.add(.grantTooLong, "\(grant.id) on \(key.name)")
             }
@@ -54,7 +55,9 @@ struct Assessment {
     }
 
     func isReported(_ tenant: TenantName) -> Bool { onlyTenant == nil || tenant == onlyTenant }
-    func rotation(of key: Key) -> RotationPolicy { RotationPolicy(of: key, tenant: tenants[key.tenant]) }
+    func rotation(of key: Key) -> RotationPolicy {
+        key.origin == nil ? RotationPolicy(of: key, tenant: tenants[key.tenant]) : RotationPolicy()
+    }
     func callers(of key: Key) -> [KeyUsage.Caller] { source.usage[key.id]?.callers ?? [] }
 
     /// Those that have not ended.

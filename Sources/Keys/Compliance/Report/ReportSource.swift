@@ -41,6 +41,8 @@ package struct ReportSource: Sendable {
     package var loginRoles: [ReportedLoginRole] = []
     package var tokens: [ReportedTokens] = []
     package var bindings: [ReportedBinding] = []
+    package var partners: [Partner] = []
+    package var subscriptions: [Subscription] = []
     /// By node. A holder that has not told its seals is absent.
     package var seals: [String: [ReportedSeal]] = [:]
     package var approvers = ApproverSet()

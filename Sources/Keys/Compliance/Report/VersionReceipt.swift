@@ -6,6 +6,7 @@ package struct VersionReceipt: Sendable {
     package let version: KeyVersion
     package let progress: DestructionReceipt
     package let exports: ExportEvidence
+    package let deliveries: DeliveryEvidence
     /// Those who are on record for having fetched the key in the clear.
     package var releases: [KeyUsage.Caller] = []
 
@@ -14,6 +15,7 @@ package struct VersionReceipt: Sendable {
         self.version = version
         self.progress = progress
         exports = ExportEvidence(of: version, in: key, lifecycle: lifecycle)
+        deliveries = DeliveryEvidence(of: version, in: key, exports: exports)
     }
 
     /// This and what follows in milliseconds since 1970. Nil for a version that was made in the placement.
@@ -32,7 +34,7 @@ package struct VersionReceipt: Sendable {
             ("state", .text(key.status(of: version, at: now).text)), ("tags", .tags(key.tags)),
         ]
         let dates: [(name: String, value: Report.Value)] = [
-            ("unusableSince", .date(progress.destruction.unusableSince)), ("destroyAfter", .date(destroyAfter)),
+            ("unusableSince", .date(progress.unusableSince)), ("destroyAfter", .date(destroyAfter)),
             ("destroyed", .date(progress.destruction.destroyedAt)),
             ("goneFromStoresSince", .date(progress.goneFromStores)),
             ("goneFromBackupsFrom", .date(progress.goneFromBackups)),
@@ -43,6 +45,7 @@ package struct VersionReceipt: Sendable {
             ("importedAt", .date(importedAt)), ("exported", .text(exports.answer.rawValue)),
             ("exportCount", .number(exports.history.count)), ("exportSummary", .text(exports.summary)),
             ("releasable", .flag(key.isReleasable)), ("released", .text(releaseAnswer.rawValue)),
+            ("published", .text(deliveries.answer.rawValue)), ("publicationSummary", .text(deliveries.summary)),
         ]
         let origin: [(name: String, value: Report.Value)] = [
             ("clusterName", .unlessEmpty(clusterName)), ("cluster", .text(cluster)), ("made", .date(now)),
@@ -50,7 +53,20 @@ package struct VersionReceipt: Sendable {
         ]
         return Report(
             title: "Destruction receipt for version \(version.number) of \(key.name)",
-            facts: subject + dates + copies + origin, tables: tables, findingCount: 0, purpose: .receipt)
+            facts: subject + dates + copies + partnerFacts + origin, tables: tables, findingCount: 0, purpose: .receipt)
+    }
+
+    /// Where the dates above rest on partners, these are the ones that the federation itself vouches for.
+    private var partnerFacts: [(name: String, value: Report.Value)] {
+        if let origin = key.origin {
+            return [("copyFrom", .text(origin.partner)), ("copyOf", .text(origin.source.description))]
+        }
+        guard !deliveries.lines.isEmpty else { return [] }
+        return [
+            ("unusableHereSince", .date(progress.destruction.unusableSince)),
+            ("goneFromOwnStoresSince", .date(progress.goneFromOwnStores)),
+            ("goneFromOwnBackupsFrom", .date(progress.goneFromOwnBackups)),
+        ]
     }
 
     private var tables: [Report.Table] {
@@ -60,16 +76,24 @@ package struct VersionReceipt: Sendable {
         let released = Report.Table(
             "recordedReleases", KeyUsage.Caller.releaseColumns, note: KeyUsage.Caller.releaseNote, of: releases
         ) { $0.releaseCells }
+        let partners = Report.Table(
+            "partners", DeliveryEvidence.Line.columns, note: DeliveryEvidence.Line.note, of: deliveries.lines
+        ) { $0.cells }
         return [exported] + (key.isReleasable ? [released] : []) + progress.tables
+            + (deliveries.lines.isEmpty ? [] : [partners])
     }
 
     private func verdict(at now: Int64) -> String {
-        var parts = [destructionVerdict(at: now)]
+        var parts = [destructionVerdict(at: now)] + deliveries.verdicts
+        if let origin = key.origin {
+            parts.append("it is a copy from partner \(origin.partner), and the original is not covered")
+        }
         if key.wasImported(version) { parts.append("it was imported, so a copy may exist outside") }
         switch exports.answer {
         case .yes: parts.append("it was exported, so a copy may exist outside")
         case .unknown: parts.append("whether it was exported is unknown")
-        case .no: if !key.isReleasable { parts.append("it was never exported") }
+        case .no:
+            if !key.isReleasable, deliveries.lines.isEmpty, key.origin == nil { parts.append("it was never exported") }
         }
         if key.isReleasable {
             let fact = releases.isEmpty ? "it was releasable" : "it was released in the clear"
@@ -107,9 +131,15 @@ extension DestructionReceipt {
 
     /// How far something that is destroyed is gone.
     func verdict(at now: Int64) -> String {
-        guard goneFromStores != nil else { return "destroyed, but not every holder has confirmed its wipe" }
-        guard let date = goneFromBackups else {
+        guard goneFromOwnStores != nil else { return "destroyed, but not every holder has confirmed its wipe" }
+        guard goneFromStores != nil else {
+            return "destroyed and gone from this federation's live stores, but not every partner has reported its wipe"
+        }
+        guard goneFromOwnBackups != nil else {
             return "destroyed and gone from every live store, but not every custodian has confirmed their wipe"
+        }
+        guard let date = goneFromBackups else {
+            return "destroyed and gone from every live store, but not every partner has reported on its backups"
         }
         guard date <= now else {
             return "destroyed and gone from every live store; backups may have it until \(TimeText.date(date))"

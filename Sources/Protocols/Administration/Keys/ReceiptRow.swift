@@ -52,6 +52,16 @@ package struct ReceiptRow: Encodable {
     package let releasable: Bool
     package let released: String
     let recordedReleases: [ReleaseRow]
+    let published: String
+    let publicationSummary: String
+    let partners: [PartnerWipeRow]
+    /// The dates of this federation alone. They differ from those above only if there are partners.
+    @Nullable var unusableHereSince: String?
+    @Nullable var goneFromOwnStoresSince: String?
+    @Nullable var goneFromOwnBackupsFrom: String?
+    /// Nil unless the key is the copy of a partner's key.
+    @Nullable var copyFrom: String?
+    @Nullable var copyOf: String?
 
     package init(_ receipt: Claviger_V1_Receipt) {
         name = receipt.name
@@ -69,6 +79,10 @@ package struct ReceiptRow: Encodable {
         releasable = copies.releasable
         released = copies.released.unlessEmpty ?? "no"
         recordedReleases = copies.releases.map(ReleaseRow.init)
+        // A node that knows no partners runs only in a federation that has none.
+        published = copies.published.unlessEmpty ?? "no"
+        publicationSummary = copies.publicationSummary.unlessEmpty ?? "no"
+        partners = receipt.partners.map(PartnerWipeRow.init)
         holders = receipt.holders.map(WipeRow.init)
         custodians = receipt.custodians.map(CustodianWipeRow.init)
         unusableSince = Timestamp.text(receipt.unusableSince)
@@ -80,12 +94,18 @@ package struct ReceiptRow: Encodable {
         broughtBack = Timestamp.text(receipt.broughtBack)
         imported = receipt.hasOutsideCopies ? copies.importedAt != 0 : nil
         importedAt = Timestamp.text(copies.importedAt)
+        let isShared = !receipt.partners.isEmpty
+        unusableHereSince = isShared ? Timestamp.text(receipt.unusableHereSince) : unusableSince
+        goneFromOwnStoresSince = isShared ? Timestamp.text(receipt.goneFromOwnStoresSince) : goneFromStoresSince
+        goneFromOwnBackupsFrom = isShared ? Timestamp.text(receipt.goneFromOwnBackupsFrom) : goneFromBackupsFrom
+        copyFrom = copies.copyFrom.unlessEmpty
+        copyOf = copies.copyOf.unlessEmpty
     }
 
     private static let noRelease = "unknown: none is on record, and only the audit log has every release"
     private static let olderNode = "unknown: the node is older than 0.3, and does not report this"
 
-    package var text: String { "\(progress)\n\n\(outsideCopies)" }
+    package var text: String { ([progress] + partners.map(\.text) + [outsideCopies]).joined(separator: "\n\n") }
 
     private var outsideCopies: String {
         let origin = importedAt.map { "yes, on \($0)" } ?? (imported == nil ? Self.olderNode : "no")
@@ -93,6 +113,10 @@ package struct ReceiptRow: Encodable {
             imported                          \(origin)
             exported                          \(exportSummary)
             """
+        if published != "no" { text += "\ngiven to partners                 \(publicationSummary)" }
+        if let copyFrom {
+            text += "\ncopy of                           \(copyOf ?? "") at partner \(copyFrom), which is not covered"
+        }
         if releasable {
             text += "\nreleased in the clear             \(recordedReleases.isEmpty ? Self.noRelease : "yes")"
             text += "\ncopies outside Claviger are not covered"
@@ -108,18 +132,29 @@ package struct ReceiptRow: Encodable {
     private var progress: String {
         guard let broughtBack else { return destruction }
         let note = "destroyed \(destroyedBeforeRestore ?? "earlier"), and BROUGHT BACK by a restore \(broughtBack)"
-        guard unusableSince == nil else { return "\(destruction)\n\nbefore this, the version was \(note)" }
+        guard unusableHereSince == nil else { return "\(destruction)\n\nbefore this, the version was \(note)" }
         return "\(name), version \(version), exists: it was \(note)\nearlier receipts for it are void"
+    }
+
+    private var ownDates: String {
+        guard !partners.isEmpty else { return "" }
+        return """
+
+            these dates rest on the word of the partners below; this federation vouches only for its own:
+            unusable here since               \(unusableHereSince ?? "-")
+            gone from its live stores since   \(goneFromOwnStoresSince ?? "open")
+            gone from its backups from        \(goneFromOwnBackupsFrom ?? "open")
+            """
     }
 
     private var destruction: String {
         return """
             key                               \(name), version \(version)
             id                                \(id)
-            unusable since                    \(unusableSince ?? "-")
+            unusable since                    \(unusableSince ?? (partners.isEmpty ? "-" : "open"))
             destroyed                         \(destroyed ?? "not before \(destroyAfter ?? "-")")
             gone from every live store since  \(goneFromStoresSince ?? "open")
-            gone from every backup from       \(goneFromBackupsFrom ?? "open")
+            gone from every backup from       \(goneFromBackupsFrom ?? "open")\(ownDates)
 
             \(WipeRow.table("holder", holders))
             """ + CustodianWipeRow.section(custodians)

@@ -114,7 +114,7 @@ package struct LifecycleHandler: NativeHandler {
         reply.name = key.name.description
         reply.keyID = .init(key.id.bytes)
         reply.version = version.number.rawValue
-        reply.unusableSince = receipt.destruction.unusableSince
+        reply.unusableSince = receipt.unusableSince ?? 0
         reply.destroyAfter = found.destroyAfter ?? 0
         reply.destroyed = receipt.destruction.destroyedAt ?? 0
         reply.goneFromStoresSince = receipt.goneFromStores ?? 0
@@ -123,6 +123,10 @@ package struct LifecycleHandler: NativeHandler {
         reply.broughtBack = version.returned?.restoredAt ?? 0
         reply.holders = receipt.holders.map(\.message)
         reply.custodians = receipt.custodians.map(\.receiptMessage)
+        reply.partners = found.deliveries.lines.map(\.message)
+        reply.unusableHereSince = receipt.destruction.unusableSince
+        reply.goneFromOwnStoresSince = receipt.goneFromOwnStores ?? 0
+        reply.goneFromOwnBackupsFrom = receipt.goneFromOwnBackups ?? 0
         return reply
     }
 
@@ -177,6 +181,10 @@ extension VersionReceipt {
         message.releasable = key.isReleasable
         message.released = releaseAnswer.rawValue
         message.releases = releases.map(\.releaseMessage)
+        message.published = deliveries.answer.rawValue
+        message.publicationSummary = deliveries.summary
+        message.copyFrom = key.origin?.partner ?? ""
+        message.copyOf = key.origin?.source.description ?? ""
         message.exports = exports.history.listed.map { export in
             var row = Claviger_V1_OutsideCopies.Export()
             row.exportedAt = export.exportedAt
@@ -186,6 +194,23 @@ extension VersionReceipt {
             return row
         }
         return message
+    }
+}
+
+extension DeliveryEvidence.Line {
+    fileprivate var message: Claviger_V1_Receipt.Partner {
+        .with {
+            $0.name = delivery.partner
+            $0.trustDomain = publication?.site.trustDomain ?? ""
+            $0.delivered = delivery.deliveredAt
+            $0.assumed = delivery.isAssumed
+            $0.leaseEnds = publication?.lease?.date ?? 0
+            $0.unusableSince = delivery.unusableSince ?? 0
+            $0.unusableByLease = delivery.isUnusableByLease
+            $0.goneFromStoresSince = delivery.wipe.goneFromStores ?? 0
+            $0.goneFromBackupsFrom = delivery.wipe.goneFromBackups ?? 0
+            $0.attestedBy = delivery.attestedBy
+        }
     }
 }
 
