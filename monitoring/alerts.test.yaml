@@ -553,3 +553,21 @@ tests:
         exp_samples:
           - {labels: '{alertname="ClavigerHealthFailure"}', value: 1}
           - {labels: '{alertname="ClavigerReplicaStopped"}', value: 1}
+  - name: the link to the owner of a copy is cut, and its lease of ten minutes runs out (partner-cut)
+    interval: 1m
+    input_series:
+      - {series: 'up{job="claviger",instance="a"}', values: 1x9 1x15}
+      - {series: 'claviger_subscription_lease_left_ratio{job="claviger",instance="a",group="2"}', values: 1x9 0.9-0.1x8 0x6}
+      - {series: 'claviger_health{job="claviger",instance="a",check="partner",placement="dr"}', values: 0x9 2x8 3x6}
+      - {series: 'claviger_subscription_lease_left_ratio{job="claviger",instance="b",group="2"}', values: 0x25}
+    promql_expr_test:
+      - {expr: ALERTS, eval_time: 9m, exp_samples: []}
+      - expr: group by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 16m
+        exp_samples:
+          - {labels: '{alertname="ClavigerLeaseRunningOut"}', value: 1}
+      - expr: group by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 23m
+        exp_samples:
+          - {labels: '{alertname="ClavigerHealthFailure"}', value: 1}
+          - {labels: '{alertname="ClavigerLeaseRunningOut"}', value: 1}

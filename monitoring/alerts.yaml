@@ -324,6 +324,14 @@ groups:
           reason: The placement is not as it was declared. A quarter of an hour outlasts the move of a replica.
           action: A holder's log names the subjects, and so do claviger report residency and claviger report keys.
 
+      - alert: ClavigerLeaseRunningOut
+        expr: max by (job, group) (claviger_subscription_lease_left_ratio) < 0.5
+        labels: {severity: critical}
+        annotations:
+          summary: "Half of the lease of a partner's key has passed in group {{ $labels.group }}"
+          reason: A lease is renewed after a tenth, and the copy stops at its end. One holder that lags does not count.
+          action: Run claviger subscription list. Repair the link, or re-encrypt the data before the lease ends.
+
       - alert: ClavigerPrincipalFlagged
         expr: max by (job, group) (claviger_anomaly_flagged_principals) > 0
         labels: {severity: warning}

@@ -45,6 +45,7 @@ extension Node {
                 case .backup, .shares: .describeBackups
                 case .export: .readAudit
                 case .destruction: .getKeyUsage
+                case .partner: .getPolicy
                 default: nil
                 }
             let placement = finding.placement.flatMap { try? PlacementName($0) }
@@ -52,8 +53,9 @@ extension Node {
                 visible.add(finding)
                 continue
             }
-            // Even the number of findings about shares would tell something.
-            guard finding.check != .shares else { continue }
+            // Even the number of findings about shares or partners would tell something.
+            let isNoted = visible.findings.contains { $0.check == .partner && $0.placement == finding.placement }
+            if finding.check == .shares || finding.check == .partner && isNoted { continue }
             visible.add(
                 .note, finding.check, finding.subject,
                 "not checked: this requires the permission \(action.rawValue) in "
@@ -174,6 +176,7 @@ extension Node {
         if isConfirmed == true, record.restoreRefusal == nil {
             facts.backups = BackupFacts(runtime.view, generation: record.generation)
             facts.heldDestructions = runtime.view.keysWithHeldDestruction
+            facts.partners = PartnerFacts.all(in: runtime.view, rule: record.placement, now: Self.wallClock())
         }
         return facts
     }

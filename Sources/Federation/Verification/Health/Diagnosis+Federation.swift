@@ -119,7 +119,7 @@ extension Diagnosis {
                 .note, .backup, name, "no holder can report the placement's backups and shares now",
                 advice: "run 'claviger backup status \(name)'", placement: name)
         }
-        for finding in confirmed.findings where [.backup, .shares, .destruction].contains(finding.check) {
+        for finding in confirmed.findings where finding.check.isAboutPlacement && finding.check != .restore {
             add(finding)
         }
     }

@@ -19,6 +19,7 @@ extension Diagnosis {
             examineRestore(of: placement)
             if let backups = placement.backups { examine(backups, of: placement.name, now: now) }
             if let held = placement.heldDestructions { examine(heldDestructions: held, of: placement.name) }
+            for partner in placement.partners { examine(partner, of: placement.name, now: now) }
         }
         if let problem = node.certificateProblem {
             add(.failure, .certificate, node.name, problem, advice: Self.replaceCertificate)

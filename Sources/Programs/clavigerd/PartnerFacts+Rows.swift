@@ -1,0 +1,86 @@
+import Compliance
+import KeyModel
+import KeyReplication
+import Verification
+
+/// Gathers what the doctor judges about the partners of a placement.
+extension PartnerFacts {
+    /// A partner that pulls has answered within this time, in milliseconds.
+    private static let patience = Milliseconds.minute
+    /// A wipe waits for a turnover at the partner.
+    private static let wipePatience = Milliseconds.hour
+
+    /// By name. `now` is in milliseconds since 1970.
+    static func all(in view: KeyView, rule: Placement, now: Int64) -> [PartnerFacts] {
+        var facts: [String: PartnerFacts] = [:]
+        var sites: [String: PartnerSite] = [:]
+        for partner in view.partners {
+            facts[partner.name, default: Self(partner.name)].authoritiesEnd =
+                partner.authorities.map(\.expiresAt).max() ?? 0
+            sites[partner.name] = partner.site
+        }
+        for key in view.publishedKeys {
+            for publication in key.publications {
+                let name = publication.partner
+                let site = sites[name].flatMap { $0.isSamePlacement(as: publication.site) ? $0 : nil }
+                let isAllowed = site.map { $0.obstacle(toKeysOf: rule, partner: name) == nil } ?? false
+                facts[name, default: Self(name)].add(publication, of: key, isAllowed: isAllowed, now: now)
+            }
+        }
+        for subscription in view.subscriptions {
+            let name = subscription.partner
+            let copy = view.subscription(named: subscription.name)?.copy
+            facts[name, default: Self(name)].add(subscription, copy: copy, now: now)
+        }
+        return facts.values.sorted { $0.name < $1.name }
+    }
+
+    private mutating func add(_ publication: Publication, of key: Key, isAllowed: Bool, now: Int64) {
+        var conditions: [PublicationCondition] = []
+        if let since = key.wipeAwaitedSince(under: publication), since < now - Self.wipePatience {
+            conditions.append(.wipeAwaited)
+        }
+        if key.awaitedPartners.contains(name), key.pendingVersion?.createdAt ?? now < now - Self.patience {
+            conditions.append(.rotationWaits)
+        }
+        switch publication.state {
+        case _ where key.isDestroyed: break
+        case .revoked:
+            let hasPrimary = key.protectsWithRevokedVersion && key.primaryVersion?.delivery(to: name) != nil
+            if hasPrimary, publication.endedAt ?? 0 < now - Self.patience { conditions.append(.notRotated) }
+        case .interrupted: conditions.append(.interrupted)
+        case .active where !isAllowed: conditions.append(.withheld)
+        case .active:
+            if let lease = publication.lease {
+                grantedLeases.append(Lease(end: lease.date, length: publication.terms.leaseLength))
+            } else {
+                let isSubscribed = publication.leaseEndedAt > 0 && !publication.isSubscriptionWiped
+                conditions.append(isSubscribed ? .leaseEnded : .notSubscribed)
+            }
+        }
+        for condition in conditions { publications[condition, default: 0] += 1 }
+    }
+
+    private mutating func add(_ subscription: Subscription, copy: Key?, now: Int64) {
+        let state = subscription.state(of: copy, at: now)
+        let origin = copy?.origin.flatMap { $0.lease == nil ? nil : $0 }
+        if state == .live, let origin, let lease = origin.lease {
+            heldLeases.append(Lease(end: lease.date, length: origin.terms.leaseLength))
+        }
+        let condition: SubscriptionCondition? =
+            switch state {
+            case .live, .removed: nil
+            case .revoked, .destroyed: .endedByOwner
+            case .wiped, .keyExists: .lost
+            case .diverged: .diverged
+            case .leaseEnded: .leaseEnded
+            case .waiting, .unpublished, .superseded, .withheld:
+                if let origin {
+                    origin.isLeaseOver(at: now) ? .leaseEnded : .notRenewed
+                } else {
+                    subscription.createdAt < now - Self.patience ? .unanswered : nil
+                }
+            }
+        if let condition { subscriptions[condition, default: 0] += 1 }
+    }
+}
