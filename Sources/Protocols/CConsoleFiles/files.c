@@ -164,8 +164,20 @@ static const console_file files[] = {
     {"pages/map.js", (const unsigned char[]){
 #embed "Web/pages/map.js" suffix(, 0)
     }},
+    {"pages/partners.js", (const unsigned char[]){
+#embed "Web/pages/partners.js" suffix(, 0)
+    }},
     {"pages/secrets.js", (const unsigned char[]){
 #embed "Web/pages/secrets.js" suffix(, 0)
+    }},
+    {"partners/list.js", (const unsigned char[]){
+#embed "Web/partners/list.js" suffix(, 0)
+    }},
+    {"partners/publications.js", (const unsigned char[]){
+#embed "Web/partners/publications.js" suffix(, 0)
+    }},
+    {"partners/subscriptions.js", (const unsigned char[]){
+#embed "Web/partners/subscriptions.js" suffix(, 0)
     }},
     {"secrets/details.js", (const unsigned char[]){
 #embed "Web/secrets/details.js" suffix(, 0)

@@ -10,6 +10,7 @@ export const pages = [
   { name: "keys", title: "Keys", load: () => import("./pages/keys.js") },
   { name: "secrets", title: "Secrets", load: () => import("./pages/secrets.js") },
   { name: "access", title: "Access", load: () => import("./pages/access.js") },
+  { name: "partners", title: "Partners", load: () => import("./pages/partners.js") },
   { name: "approvals", title: "Approvals", load: () => import("./pages/approvals.js") },
   { name: "audit", title: "Audit", load: () => import("./pages/audit.js") },
   { name: "health", title: "Health", load: () => import("./pages/health.js") },

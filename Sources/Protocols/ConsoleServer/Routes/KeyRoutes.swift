@@ -14,6 +14,8 @@ enum KeyRoutes {
         let primaryVersion: UInt32
         let created: String?
         let tags: [String: String]
+        /// The partner that owns the key, if this is a copy.
+        let copyFrom: String?
 
         init(_ key: Claviger_V1_Key) {
             name = key.name
@@ -23,6 +25,7 @@ enum KeyRoutes {
             primaryVersion = key.primaryVersion
             created = Timestamp.text(key.created)
             tags = key.tags
+            copyFrom = key.hasOrigin ? key.origin.partner : nil
         }
     }
 

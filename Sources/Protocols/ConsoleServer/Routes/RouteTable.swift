@@ -6,6 +6,7 @@ extension Route {
         KeyRoutes.all,
         SecretRoutes.all,
         AccessRoutes.all,
+        PartnerRoutes.all,
         ApprovalRoutes.all,
         AuditRoutes.all,
         HealthRoutes.all,

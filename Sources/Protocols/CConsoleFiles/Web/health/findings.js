@@ -20,6 +20,7 @@ const CHECKS = {
   shares: "Custodians' shares",
   restore: "Restores",
   destruction: "Destruction",
+  partner: "Partners",
   seal: "Seals",
   certificate: "Certificates",
   audit: "Audit logs",
@@ -50,7 +51,7 @@ export async function findings({ signal }) {
         notice(
           "lock",
           `Not allowed in this jurisdiction: ${listed(report.closed, 8)}`,
-          "Backups, shares, restores, exporters and destructions of these placements are left out.",
+          "Backups, shares, restores, exporters, destructions and partners of these placements are left out.",
         ),
       h(
         "div",

@@ -96,12 +96,19 @@ export async function rotate(key) {
 /**
  * @param {Key} key
  * @param {boolean} knowsClusters whether the user may see the records of clusters
+ * @param {string[]} partners those that may have a lease
  */
-export async function disable(key, knowsClusters) {
+export async function disable(key, knowsClusters, partners) {
   const clusters = key.clusters ?? [];
   const names = listed(clusters.map(({ cluster }) => cluster));
   const body = [
     h("p", {}, "This stops all use of the key, in every version, until it is enabled again. Nothing is destroyed."),
+    partners.length > 0 &&
+      notice(
+        "warning",
+        `Partners have copies of this key: ${listed(partners)}`,
+        "An honest partner stops at its next pull. If it is cut off, it goes on until its lease ends.",
+      ),
     clusters.length > 0 &&
       notice(
         "warning",

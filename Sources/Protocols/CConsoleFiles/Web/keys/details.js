@@ -1,6 +1,6 @@
 /** The page of one key. */
 
-import { call } from "../lib/api.js";
+import { CallError, call } from "../lib/api.js";
 import { fill, h } from "../lib/dom.js";
 import { count, listed, sentence } from "../lib/format.js";
 import { url } from "../lib/router.js";
@@ -19,6 +19,7 @@ import {
   withCommands,
 } from "../lib/ui.js";
 import { absent, caller, chips, fixed, moment, trail, unlessDenied } from "../lib/values.js";
+import { publicationTable } from "../partners/publications.js";
 import { disable, enable, rotate } from "./changes.js";
 import { objectCards, releaseCard } from "./objects.js";
 import { receiptCard } from "./receipt.js";
@@ -62,6 +63,16 @@ export async function showKey({ root, signal }, name) {
     const found = await unlessDenied(call("keys/grants", { key: key.name }, signal));
     return found ? grantTable(found) : emptyState("Not shown to you", "Grants require the action listGrants.");
   });
+  /** @type {string[]} */
+  let partners = [];
+  const publications =
+    key.exportable &&
+    load(h("div"), async () => {
+      const found = await publicationsOf(key, signal);
+      const leased = found?.rows.filter(({ leaseEnds }) => leaseEnds && Date.parse(leaseEnds) > Date.now());
+      partners = leased?.map(({ partner }) => partner) ?? [];
+      return found ? publicationTable(found, false) : emptyState("Not shown to you", "Publications require listKeys.");
+    });
   const hasEnded = ["destroyed", "pending destruction"].includes(key.state);
   const records = url("audit", { placement, tenant, key: key.name.split("/")[2] });
   fill(
@@ -72,7 +83,7 @@ export async function showKey({ root, signal }, name) {
       key.description,
       h("a", { href: records, class: "beside" }, "Audit records"),
       !hasEnded && key.enabled && canRotate(key) && button("Rotate…", () => rotate(key)),
-      !hasEnded && key.enabled && button("Disable…", () => disable(key, knowsClusters)),
+      !hasEnded && key.enabled && button("Disable…", () => disable(key, knowsClusters, partners)),
       !hasEnded && !key.enabled && button("Enable…", () => enable(key), "primary"),
     ),
     warnings(key, name, isConfirmed),
@@ -83,6 +94,7 @@ export async function showKey({ root, signal }, name) {
       card({ title: "Kubernetes clusters" }, clusters),
     ),
     card({ title: "Versions" }, versionTable(key)),
+    publications && card({ title: "Partners" }, publications),
     key.certificates && card({ title: "Certificates" }, certificateTable(key.certificates)),
     objectCards(key),
     releaseCard(key),
@@ -90,6 +102,22 @@ export async function showKey({ root, signal }, name) {
     card({ title: "Grants" }, grants),
     receiptCard(key, signal),
   );
+}
+
+/**
+ * Undefined if the user may not list the key.
+ * @param {Key} key
+ * @param {AbortSignal} signal
+ * @returns {Promise<import("../partners/publications.js").Publications | undefined>}
+ */
+async function publicationsOf({ name }, signal) {
+  /** @type {import("../partners/publications.js").Publications | undefined} */
+  const found = await unlessDenied(call("partners/publications", { prefix: name }, signal)).catch((error) => {
+    // Nodes of 0.2 publish nothing.
+    if (error instanceof CallError && error.code === "unsupported") return { rows: [], warnings: [] };
+    throw error;
+  });
+  return found && { ...found, rows: found.rows.filter(({ key }) => key === name) };
 }
 
 /**
@@ -110,7 +138,22 @@ function warnings(key, asked, isConfirmed) {
     asked !== key.name && notice("info", `${asked} is an alias of this key`),
     risks.length > 0 &&
       notice("warning", "A Kubernetes cluster is at risk", ...risks.map((risk) => withCommands(`${risk}.`))),
+    key.origin &&
+      notice(
+        "info",
+        `This is a copy of ${key.origin.source}, from partner ${key.origin.partner}`,
+        "Its owner rotates and destroys it. It serves only while its lease lasts, and backups leave it out.",
+      ),
+    key.awaitsPartners &&
+      notice(
+        "info",
+        `Version ${newest?.version} is pending, because a partner does not have it yet`,
+        withCommands(
+          "It waits until that partner has it, or its lease ends. `claviger key rotate --without-partners` does not wait.",
+        ),
+      ),
     newest?.state === "pending" &&
+      !key.awaitsPartners &&
       notice(
         "info",
         `Version ${newest.version} is pending, because a holder does not answer`,
@@ -121,9 +164,12 @@ function warnings(key, asked, isConfirmed) {
 
 /** @param {Key} key */
 function properties(key) {
+  const origin = key.origin ? `Copied from ${key.origin.partner}` : key.imported ? "Imported" : "Generated here";
   return facts([
     ["Algorithm", `${key.algorithm}, for the purpose ${key.purpose}`],
-    ["Origin", `${key.imported ? "Imported" : "Generated here"}, ${key.exportable ? "exportable" : "not exportable"}`],
+    ["Origin", `${origin}, ${key.exportable ? "exportable" : "not exportable"}`],
+    ["Published for", key.origin?.actions.join(", ")],
+    ["Lease ends", key.origin && moment(key.origin.leaseEnds)],
     ["Releasable", key.kmipId && (key.releasable ? "Yes: KMIP clients can fetch it in the clear" : "No")],
     ["Rotation", rotationRule(key)],
     ["Oldest usable version", key.floor],

@@ -5,7 +5,7 @@ import { choosePlacement, field, input, searchForm } from "../lib/forms.js";
 import { navigate, url } from "../lib/router.js";
 import { inSteps } from "../lib/search.js";
 import { pagedTable } from "../lib/table.js";
-import { button, card, emptyState, pageHeader } from "../lib/ui.js";
+import { badge, button, card, emptyState, pageHeader } from "../lib/ui.js";
 import { absent, chips, moment, unlessDenied } from "../lib/values.js";
 import { create } from "./changes.js";
 import { keyURL, stateBadge, withoutPlacement } from "./words.js";
@@ -16,7 +16,10 @@ import { keyURL, stateBadge, withoutPlacement } from "./words.js";
 /** @type {import("../lib/table.js").Column<Listed>[]} */
 const COLUMNS = [
   { title: "Key", kind: "name", cell: ({ name }) => h("a", { href: keyURL(name) }, name.replace(/^[^/]*\//, "")) },
-  { title: "State", cell: ({ state }) => stateBadge(state) },
+  {
+    title: "State",
+    cell: ({ state, copyFrom }) => [stateBadge(state), copyFrom && [" ", badge("plain", `copy from ${copyFrom}`)]],
+  },
   { title: "Algorithm", kind: "nowrap", cell: ({ algorithm }) => algorithm },
   { title: "Purpose", cell: ({ purpose }) => purpose },
   { title: "Version", kind: "number", cell: ({ primaryVersion }) => primaryVersion },

@@ -51,7 +51,6 @@ export function receiptCard({ name, versions }, signal) {
 
 /** @param {Receipt} receipt */
 function describe(receipt) {
-  const open = () => mark("unknown", "Not yet");
   const { broughtBack, destroyedBeforeRestore, destroyAfter, importedAt, imported } = receipt;
   const wasReleased = receipt.recordedReleases.length > 0;
   const restored =
@@ -63,15 +62,17 @@ function describe(receipt) {
     );
   const dates = facts([
     ["Version", receipt.version],
-    ["Unusable since", moment(receipt.unusableSince)],
+    ["Unusable since", receipt.partners.length > 0 ? dateOrOpen(receipt.unusableSince) : moment(receipt.unusableSince)],
     [
       "Destroyed",
       receipt.destroyed ? moment(receipt.destroyed) : destroyAfter && ["Not before ", moment(destroyAfter)],
     ],
-    ["Gone from every live store since", receipt.goneFromStoresSince ? moment(receipt.goneFromStoresSince) : open()],
-    ["Gone from every backup from", receipt.goneFromBackupsFrom ? moment(receipt.goneFromBackupsFrom) : open()],
+    ["Gone from every live store since", dateOrOpen(receipt.goneFromStoresSince)],
+    ["Gone from every backup from", dateOrOpen(receipt.goneFromBackupsFrom)],
     ["Imported", importedAt ? moment(importedAt) : imported === null ? mark("unknown", "Not known") : "No"],
     ["Exported", sentence(receipt.exportSummary).replace(/^no\.$/, "No")],
+    ["Given to partners", receipt.published !== "no" && sentence(receipt.publicationSummary)],
+    ["Copy of", receipt.copyFrom && `${receipt.copyOf} at partner ${receipt.copyFrom}, which is not covered`],
     ["Released in the clear", receipt.releasable && (wasReleased ? "Yes" : mark("unknown", "None is on record"))],
     [
       "Other copies",
@@ -109,7 +110,52 @@ function describe(receipt) {
   return [
     restored && h("div", { class: "padded" }, restored),
     h("div", { class: "split" }, dates, wipes.length > 0 && wipeTable),
+    receipt.partners.length > 0 && partnerPart(receipt),
     receipt.recordedExports.length > 0 && exports,
     wasReleased && releaseTable(receipt.recordedReleases),
   ];
+}
+
+/** @param {import("./types.js").Time} time */
+function dateOrOpen(time) {
+  return time ? moment(time) : mark("unknown", "Not yet");
+}
+
+/** @param {Receipt} receipt */
+function partnerPart({ partners, unusableHereSince, goneFromOwnStoresSince, goneFromOwnBackupsFrom }) {
+  /**
+   * @param {import("./types.js").Time} time
+   * @param {import("./types.js").PartnerWipe} line
+   */
+  const declared = (time, { attestedBy }) => [
+    dateOrOpen(time),
+    time && h("small", {}, attestedBy ? ["Attested by ", caller(attestedBy)] : "As declared by the partner"),
+  ];
+  /** @param {import("./types.js").PartnerWipe} line */
+  const unusable = (line) => {
+    if (line.unusableByLease) return [moment(line.unusableSince), h("small", {}, "Its lease had ended")];
+    const lease = !line.unusableSince && line.leaseEnds && h("small", {}, "Its lease ends ", moment(line.leaseEnds));
+    return [declared(line.unusableSince, line), lease];
+  };
+  const lines = table(
+    "Partners' wipes",
+    [
+      { title: "Partner", cell: ({ partner, trustDomain }) => [partner, h("small", {}, trustDomain)] },
+      {
+        title: "Given the version",
+        cell: ({ delivered, assumed }) => [moment(delivered), assumed && h("small", {}, "Assumed, not on record")],
+      },
+      { title: "Unusable there since", cell: unusable },
+      { title: "Gone from its live stores since", cell: (line) => declared(line.goneFromStoresSince, line) },
+      { title: "Gone from its backups from", cell: (line) => declared(line.goneFromBackupsFrom, line) },
+    ],
+    partners,
+  );
+  const warning = notice("info", "The dates above rest on the word of partners", "This federation vouches for these:");
+  const own = facts([
+    ["Unusable here since", moment(unusableHereSince)],
+    ["Gone from its own live stores since", dateOrOpen(goneFromOwnStoresSince)],
+    ["Gone from its own backups from", dateOrOpen(goneFromOwnBackupsFrom)],
+  ]);
+  return [h("div", { class: "padded" }, warning), own, lines];
 }

@@ -32,6 +32,7 @@
  * @property {number} primaryVersion
  * @property {Time} [created]
  * @property {Record<string, string>} tags
+ * @property {string} [copyFrom]
  */
 /**
  * @typedef {object} Certificate
@@ -60,6 +61,8 @@
  * @property {string} [kmipId]
  * @property {KmipObject[]} [kmipObjects]
  * @property {Release[]} [releases]
+ * @property {{partner: string, source: string, actions: string[], leaseEnds: Time}} [origin]
+ * @property {boolean} [awaitsPartners]
  */
 /** @typedef {Listed & Details} Key */
 /**
@@ -92,6 +95,19 @@
  */
 /** @typedef {{confirmed: Time, attestedBy: string | null}} Wipe */
 /**
+ * @typedef {object} PartnerWipe
+ * @property {string} partner
+ * @property {string} trustDomain
+ * @property {Time} delivered
+ * @property {boolean} assumed
+ * @property {Time} leaseEnds
+ * @property {Time} unusableSince
+ * @property {boolean} unusableByLease
+ * @property {Time} goneFromStoresSince
+ * @property {Time} goneFromBackupsFrom
+ * @property {string | null} attestedBy
+ */
+/**
  * @typedef {object} Receipt
  * @property {number} version
  * @property {Time} unusableSince
@@ -110,6 +126,14 @@
  * @property {{exportedAt: Time, requester: string, recipient: string}[]} recordedExports
  * @property {boolean} releasable
  * @property {Release[]} recordedReleases
+ * @property {string} published
+ * @property {string} publicationSummary
+ * @property {PartnerWipe[]} partners
+ * @property {Time} unusableHereSince
+ * @property {Time} goneFromOwnStoresSince
+ * @property {Time} goneFromOwnBackupsFrom
+ * @property {string | null} copyFrom
+ * @property {string | null} copyOf
  */
 
 export {};

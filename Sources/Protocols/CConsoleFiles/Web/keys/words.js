@@ -45,18 +45,29 @@ export function neededVersions({ foundVersions, neededFrom }) {
   return [...older, ...(neededFrom === null ? [] : [`${neededFrom} and later`])].join(", ");
 }
 
+/**
+ * As `1–3, 5`, or empty.
+ * @param {number[]} versions in ascending order
+ */
+export function versionRanges(versions) {
+  const firsts = versions.filter((version, index) => versions[index - 1] !== version - 1);
+  const lasts = versions.filter((version, index) => versions[index + 1] !== version + 1);
+  return firsts.map((first, index) => (first === lasts[index] ? `${first}` : `${first}–${lasts[index]}`)).join(", ");
+}
+
 /** @param {string} algorithm */
 function isRaw(algorithm) {
   return algorithm === "secret" || algorithm.startsWith("raw-");
 }
 
 /** @param {import("./types.js").Key} key */
-export function canRotate({ algorithm, imported, state }) {
-  return !imported && !isRaw(algorithm) && state !== "pre-active";
+export function canRotate({ algorithm, imported, origin, state }) {
+  return !imported && !origin && !isRaw(algorithm) && state !== "pre-active";
 }
 
 /** @param {import("./types.js").Key} key */
-export function rotationRule({ rotation, algorithm, imported }) {
+export function rotationRule({ rotation, algorithm, imported, origin }) {
+  if (origin) return "By its owner";
   if (isRaw(algorithm)) return "Never";
   if (!rotation) return algorithm === "aes-256" && !imported ? "By the tenant's default" : "Only manually";
   const { ageSeconds, uses, bytes } = rotation;
