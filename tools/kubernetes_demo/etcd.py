@@ -22,15 +22,18 @@ class Etcd:
         self.tls_url = f"https://{HOST}:{federation.ports.reserve()}"
         client_urls = f"{self.url},{self.tls_url}" if tls else self.url
         peer_url = f"http://{HOST}:{federation.ports.reserve()}"
-        command = [
-            find_program("etcd"),
+        self._member = [
             "--name=demo",
             f"--data-dir={federation.folder / name}",
+            f"--initial-advertise-peer-urls={peer_url}",
+            f"--initial-cluster=demo={peer_url}",
+        ]
+        command = [
+            find_program("etcd"),
+            *self._member,
             f"--listen-client-urls={client_urls}",
             f"--advertise-client-urls={self.url}",
             f"--listen-peer-urls={peer_url}",
-            f"--initial-advertise-peer-urls={peer_url}",
-            f"--initial-cluster=demo={peer_url}",
             *tls,
         ]
         log = federation.folder / f"{name}.log"
@@ -41,6 +44,10 @@ class Etcd:
 
     def kill(self) -> None:
         self._server.kill()
+
+    def restore(self, snapshot: str) -> None:
+        """Makes the member's files from a snapshot, before its first start."""
+        self.control("snapshot", "restore", snapshot, *self._member)
 
     def control(self, *arguments: str, stdin: bytes = b"") -> bytes:
         """Runs etcdctl, and returns what it prints."""
