@@ -385,7 +385,7 @@ let package = Package(
             dependencies: [
                 "Files", "Transport", "UnaryGRPC", "KeyModel", "ClientAPI", "EtcdClient", "Topology", "Identity",
                 "LocalDeployment", "KubernetesKMS", "TestSupport", nio, nioPosix, protobuf, "RequestSigning",
-                "StrictJSON", "TimeFormats", nioSSL, "Addressing",
+                "StrictJSON", "TimeFormats", nioSSL, "Addressing", "Bytes", "KeyCrypto",
             ]),
 
         .target(

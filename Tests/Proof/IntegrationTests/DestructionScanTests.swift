@@ -1,4 +1,5 @@
 import ClientAPI
+import FederationHarness
 import Foundation
 import KeyCrypto
 import LocalDeployment

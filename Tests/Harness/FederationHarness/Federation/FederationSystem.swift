@@ -66,6 +66,9 @@ extension FederationSystem {
             return FaultTargets(nodes: holders)
         case .all:
             return FaultTargets(nodes: nodes)
+        case .ofPartner(let target):
+            guard let partner else { throw TestFailure("partner", "this system has none") }
+            return try await partner.resolve([target])
         case .same:
             throw TestFailure("same", "no fault before this one was about anybody")
         }

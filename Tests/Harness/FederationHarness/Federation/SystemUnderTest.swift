@@ -50,6 +50,13 @@ package protocol SystemUnderTest: LoadEnvironment {
     /// Of all holders of the placements that were restored or recovered, each placement's at one log entry.
     func replicaDigests() async throws -> [RunRecord.ReplicaDigest]
 
+    /// The second federation of the scenario. This system starts and ends it, and takes faults for its nodes too.
+    var partner: (any SystemUnderTest)? { get }
+    /// Publishes keys to the partner. Policies need approval from then on, so the other loads are prepared first.
+    func preparePartnerLoad() async throws
+    /// Waits for that load to end, and looks at what it has left on both sides.
+    func finishPartnerLoad() async throws -> RunRecord.PartnerRun?
+
     /// A fault of the network; the number undoes it.
     func disturb(_ fault: NetworkFault) throws -> Int
     func mend(_ number: Int)
@@ -99,6 +106,10 @@ extension SystemUnderTest {
     package func drill(_ region: String, hold: Duration, killsCommand: Bool) async throws { throw cannot("drill") }
     package var operations: RunRecord.Operations { RunRecord.Operations() }
     package func replicaDigests() async throws -> [RunRecord.ReplicaDigest] { [] }
+
+    package var partner: (any SystemUnderTest)? { nil }
+    package func preparePartnerLoad() async throws {}
+    package func finishPartnerLoad() async throws -> RunRecord.PartnerRun? { nil }
 
     package func disturb(_ fault: NetworkFault) throws -> Int { throw cannot("disturb its network") }
     package func mend(_ number: Int) {}

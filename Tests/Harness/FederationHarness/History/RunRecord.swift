@@ -131,6 +131,7 @@ package struct RunRecord: Sendable {
     package var storms: [Storm] = []
     package var restores: [Restore] = []
     package var operations = Operations()
+    package var partner: PartnerRun?
     /// Of the placements that were restored or recovered, after the load.
     package var replicas: [ReplicaDigest] = []
     /// Whatever kept the run from being what the scenario says: it does not pass then.

@@ -193,11 +193,12 @@ package final class FaultInjector: Sendable {
             let given = try await system.pull(
                 placement: placement, from: nodes, ciphertexts: loads.ciphertexts(of: placement))
             recorder.change { $0.leaks += given }
-        case .doctor(let checks):
+        case .doctor(let checks, let isOfPartner):
             let asked = system.now
             // A node that was told to end may still be draining.
             try await line.perform(on: state.withLock { $0.down.sorted() }) {}
-            try await system.consultDoctor(expecting: checks, since: asked)
+            guard let patient = isOfPartner ? system.partner : system else { throw TestFailure("there is no partner") }
+            try await patient.consultDoctor(expecting: checks, since: asked)
         case .drill(_, let hold, let killsCommand):
             try await system.drill(system.region(of: nodes.first ?? ""), hold: hold, killsCommand: killsCommand)
         case .change(let change): try await carryOut(change)

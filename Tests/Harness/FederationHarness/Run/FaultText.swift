@@ -33,7 +33,7 @@ enum FaultText {
         case .overload(let placement, let callers): "\(callers) callers of \(placement) in each region without pause"
         case .pull(let placement, _): "attempts to pull \(placement) to \(place)"
         case .drill(_, _, let killsCommand): "hard drill of \(place)\(killsCommand ? ", command killed" : "")"
-        case .doctor: "ask the doctor"
+        case .doctor(_, let isOfPartner): isOfPartner ? "ask the partner's doctor" : "ask the doctor"
         case .change(let change): text(of: change)
         }
     }

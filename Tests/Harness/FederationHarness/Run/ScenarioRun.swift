@@ -30,6 +30,7 @@ package struct ScenarioRun: Sendable {
             for case .storm(let placement, _, let seeds) in scenario.schedule.map(\.fault) {
                 try await session.loads.prepareStorm(placement: placement, seeds: seeds)
             }
+            try await system.preparePartnerLoad()
             progress("load begins")
             try await session.run(starting: system.nodes) { try await performSchedule(session) }
             await inspect(session)
@@ -129,6 +130,12 @@ package struct ScenarioRun: Sendable {
             record.unopened = unopened
         }
         do {
+            if let partner = try await system.finishPartnerLoad() {
+                recorder.change { record in
+                    record.partner = partner
+                    record.leaks += partner.leaks
+                }
+            }
             progress("search for leaks")
             let found = try await system.leakScan(patterns: session.loads.plaintexts)
             recorder.change { $0.leaks += found }

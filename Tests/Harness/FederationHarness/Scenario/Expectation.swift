@@ -76,6 +76,10 @@ package enum Measure: String, Sendable, CaseIterable, Codable {
     case killedDrillRTO
     /// The lesser of the RTOs of pauses and of drills against the greater, for the kind of drill that differs most.
     case drillAgreement
+    /// From the cut between two federations to the partner's first refusal, against the lease.
+    case partnerServes
+    /// From the acknowledgement that a published key is unusable to the last call that the partner served with it.
+    case partnerLag
     /// Pieces of material or answers that were given out where they must not be.
     case leaks
     /// Acknowledged writes that are gone.
@@ -103,7 +107,8 @@ package enum Measure: String, Sendable, CaseIterable, Codable {
         case .termsPerMinute: .perMinute
         case .auditLoss, .auditLag, .pausedRTO, .drillRTO, .killedDrillRTO: .seconds
         case .auditLostRecords: .count
-        case .drillAgreement: .share
+        case .drillAgreement, .partnerServes: .share
+        case .partnerLag: .seconds
         }
     }
 

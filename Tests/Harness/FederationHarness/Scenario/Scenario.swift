@@ -25,12 +25,13 @@ package struct Scenario: Sendable, Equatable {
     package var release: Release
     /// The placements whose audit log is exported while the load goes on.
     package var exports: [String]
+    package var partner: Partnership?
 
     package init(
         name: String, title: String, promises: [String] = [], isShort: Bool = false, subject: Subject = .claviger,
         topology: String, distances: Distances = Distances(), loads: [Load], length: Duration,
         schedule: [ScheduledFault] = [], expectations: [Expectation] = [], release: Release = .latest,
-        exports: [String] = []
+        exports: [String] = [], partner: Partnership? = nil
     ) {
         self.name = name
         self.title = title
@@ -45,6 +46,7 @@ package struct Scenario: Sendable, Equatable {
         self.expectations = expectations
         self.release = release
         self.exports = exports
+        self.partner = partner
     }
 
     /// Whether nodes are sealed by HSMs instead of passphrases.

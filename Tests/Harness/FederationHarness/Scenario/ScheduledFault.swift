@@ -73,7 +73,7 @@ package enum Fault: Sendable, Equatable {
     /// An operator of one jurisdiction tries in every way to get material of the placement from a node outside it.
     case pull(placement: String, from: Target)
     /// `claviger doctor` must exit with 1 and report a failure of each of these checks. Nothing waits for it.
-    case doctor(failing: [String])
+    case doctor(failing: [String], isOfPartner: Bool = false)
     /// A hard drill makes the target's region silent. Its command may be killed halfway.
     case drill(Target, hold: Duration, killsCommand: Bool)
     /// An operator changes the federation, when the changes before are complete.
@@ -150,4 +150,6 @@ package enum Target: Sendable, Hashable {
     case all
     /// Whom the last fault before this one was about.
     case same
+    /// Nodes of the scenario's partner.
+    indirect case ofPartner(Target)
 }

@@ -20,6 +20,8 @@ package struct Finding: Sendable, Codable, Equatable {
         case unopened
         /// A turnover or receipt that is not complete, a key that it lost, or a destroyed one that still decrypts.
         case turnover
+        /// The partner decrypted after its lease had ended.
+        case servedAfterLease
         /// Two leaders of one group in one term.
         case twoLeaders
         /// An answer of a node that a recovery has fenced, from its old disk.

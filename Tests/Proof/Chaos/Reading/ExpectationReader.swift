@@ -9,6 +9,7 @@ struct ExpectationReader {
     let loads: [Load]
     let schedule: [ScheduleItem]
     let exports: [String]
+    let partner: Partnership?
 
     func expectations(_ value: YAMLValue) throws(DocumentError) -> [Expectation] {
         // Files cannot relax what must always hold.
@@ -61,6 +62,9 @@ struct ExpectationReader {
         case .auditLoss, .auditLostRecords: withoutExport ?? withoutFault([.lose, .pause])
         case .pausedRTO, .drillRTO, .killedDrillRTO, .drillAgreement:
             withoutLoad([.writes, .lifecycle]) ?? withoutFault([.drill]) ?? withoutFault([.pause])
+        case .partnerServes:
+            schedule.contains(where: \.step.fault.partsFederations) ? nil : "needs 'cut: all, from: partner'"
+        case .partnerLag: partner?.activity == .destruction ? nil : "needs a 'partner' with 'owner: destruction'"
         case .goodput: withoutFault([.overload])
         case .ordinaryShare: withoutLoad([.crypto]) ?? withoutFault([.overload])
         case .writers, .termsPerMinute, .nodeReady, .nodesEnded, .leaks, .lostWrites, .violations, .unknownHistories,

@@ -55,7 +55,7 @@ enum FaultVerb: String, CaseIterable, Sendable {
         case .readdress: Rule(keys: ["new"], isAboutNodes: false)
         case .install, .rollOver, .backUp: Rule(isAboutNodes: false)
         case .drill: Rule(keys: ["hold", "command"])
-        case .doctor: Rule(keys: ["with"], isAboutNodes: false)
+        case .doctor: Rule(keys: ["with", "of"], isAboutNodes: false)
         case .restore: Rule(keys: ["operators"], after: [.wipe], isAboutNodes: false)
         case .recover: Rule(after: [.kill, .end, .lose, .losePower], isAboutNodes: false)
         case .revive: Rule(keys: ["stay"], after: [.recover], isAboutNodes: false)

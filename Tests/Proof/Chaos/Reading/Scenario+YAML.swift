@@ -27,11 +27,13 @@ extension Scenario {
         let root = try YAMLValue(parsing: text, source: source)
         let fields = try root.fields(
             "title", "promises", "short", "subject", "topology", "distances", "load", "length", "schedule", "expect",
-            "release", "export")
+            "release", "export", "partner")
         let subject = try fields.optional("subject")?.word(Subject.self) ?? .claviger
         let (path, topology) = try topology(fields.required("topology"), from: source)
         let distances = try fields.optional("distances").map(distances) ?? Distances()
-        let reader = ScenarioReader(topology: topology, subject: subject, distances: distances)
+        var reader = ScenarioReader(topology: topology, subject: subject, distances: distances)
+        var partner: Partnership?
+        if let value = fields.optional("partner") { partner = try reader.readPartner(value, from: source) }
         let loads = try reader.loads(fields.required("load"))
         let length = try length(fields.required("length"))
         let schedule = try fields.optional("schedule").map(reader.schedule) ?? []
@@ -40,15 +42,17 @@ extension Scenario {
             throw try fields.required("load").error("a load of 'proxy' excludes changes to the federation")
         }
         try reader.checkChanges(in: schedule)
+        if let value = fields.optional("partner") { try reader.checkPartner(value, loads: loads, schedule: schedule) }
         let exports = try fields.optional("export")?.items().map(reader.placement) ?? []
-        let expectations = ExpectationReader(subject: subject, loads: loads, schedule: schedule, exports: exports)
+        let expectations = ExpectationReader(
+            subject: subject, loads: loads, schedule: schedule, exports: exports, partner: partner)
         return Scenario(
             name: name, title: try title(fields.required("title")),
             promises: try fields.optional("promises").map(promises) ?? [],
             isShort: try fields.optional("short")?.isYes() ?? false, subject: subject, topology: path,
             distances: distances, loads: loads, length: length, schedule: schedule.map(\.step),
             expectations: try fields.optional("expect").map(expectations.expectations) ?? [],
-            release: try fields.optional("release").map(release) ?? Release.latest, exports: exports)
+            release: try fields.optional("release").map(release) ?? Release.latest, exports: exports, partner: partner)
     }
 
     private static func name(of source: String) throws(DocumentError) -> String {
@@ -60,7 +64,7 @@ extension Scenario {
     }
 
     /// A relative path begins at the scenario's folder.
-    private static func topology(
+    static func topology(
         _ value: YAMLValue, from source: String
     ) throws(DocumentError) -> (path: String, FederationTopology) {
         let text = try value.text()
@@ -82,7 +86,7 @@ extension Scenario {
     }
 
     private static func promises(_ value: YAMLValue) throws(DocumentError) -> [String] {
-        let known = (1...25).map { "R\($0)" }
+        let known = (1...27).map { "R\($0)" }
         for item in try value.items() where !known.contains(try item.text()) {
             throw item.error("'\(try item.text())' is no promise; known are R1 to R\(known.count)")
         }
@@ -139,10 +143,10 @@ package enum ScenarioFolder {
 
 /// Requirements of a scenario on the machine.
 extension Scenario {
-    /// Whether it needs a virtual network: for faults of the network, loss, new hosts, and distances from 5 ms on.
-    /// Shorter distances, within a city, are left out where there is none.
+    /// Whether it needs a virtual network: for faults of the network, loss, new hosts, a partner, and distances from
+    /// 5 ms on. Shorter distances, within a city, are left out where there is none.
     package var needsNetwork: Bool {
-        max(distances.between, distances.within) >= .milliseconds(5) || distances.loss > 0
+        max(distances.between, distances.within) >= .milliseconds(5) || distances.loss > 0 || partner != nil
             || schedule.contains { step in
                 switch step.fault {
                 case .loseRegion, .change(.readdress(_, .host)): true

@@ -89,7 +89,7 @@ extension ScenarioReader {
             .drill(
                 try lost(object), hold: try fields.required("hold").time(),
                 killsCommand: try fields.optional("command")?.word(DrillCommand.self) == .killed)
-        case .doctor: .doctor(failing: try failingChecks(object, fields))
+        case .doctor: .doctor(failing: try failingChecks(object, fields), isOfPartner: try isOfPartner(fields))
         case .resize, .move, .replace, .readdress, .install, .complete, .rollOver, .backUp, .restore, .recover, .revive:
             .change(try change(verb, object, fields))
         }
@@ -101,6 +101,12 @@ extension ScenarioReader {
         let checks = try list.items().map { (item) throws(DocumentError) in try item.word(Diagnosis.Check.self) }
         guard !checks.isEmpty else { throw list.error("no check is listed") }
         return checks.map(\.rawValue)
+    }
+
+    private func isOfPartner(_ fields: YAMLFields) throws(DocumentError) -> Bool {
+        guard let owner = fields.optional("of") else { return false }
+        guard try target(owner) == .ofPartner(.all) else { throw owner.error("only the 'partner' has another doctor") }
+        return true
     }
 
     private func change(

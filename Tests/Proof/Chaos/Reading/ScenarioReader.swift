@@ -10,6 +10,8 @@ struct ScenarioReader: Sendable {
     let topology: FederationTopology
     let subject: Scenario.Subject
     let distances: Distances
+    /// The one placement of the scenario's partner.
+    var partnerPlacement: String?
 
     // MARK: - Who there is
 
@@ -92,6 +94,10 @@ struct ScenarioReader: Sendable {
         switch (words.count, words[0]) {
         case (1, "all"): return .all
         case (1, "same"): return .same
+        case (1, "partner"):
+            guard partnerPlacement != nil else { throw value.error("the scenario has no 'partner'") }
+            return .ofPartner(.all)
+        case (3, "leader") where words[1] == "of" && words[2] == partnerPlacement: return .ofPartner(.leader(words[2]))
         case (1, let name):
             let nodes = running.map(\.name)
             guard nodes.contains(name) else {

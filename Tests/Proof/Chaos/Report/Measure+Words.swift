@@ -36,6 +36,8 @@ extension Measure {
         case .drillRTO: "RTO that drills report"
         case .killedDrillRTO: "RTO of killed drills"
         case .drillAgreement: "agreement of drills and pauses"
+        case .partnerServes: "share of the lease that the partner served"
+        case .partnerLag: "revocation lag at the partner"
         case .leaks: "leaks"
         case .lostWrites: "lost writes"
         case .violations: "violations"

@@ -96,7 +96,7 @@ extension Fault {
         }
     }
 
-    fileprivate var stopsNodes: Bool {
+    var stopsNodes: Bool {
         switch self {
         case .kill, .end, .pause, .loseRegion, .losePower: true
         default: false

@@ -121,6 +121,7 @@ extension EtcdUnderTest {
             }
             return FaultTargets(nodes: Array(followers.reversed().prefix(count)))
         case .holders, .all: return FaultTargets(nodes: nodes)
+        case .ofPartner: throw TestFailure("partner", "etcd has none")
         case .same: throw TestFailure("same", "no fault before this one was about anybody")
         }
     }

@@ -17,6 +17,7 @@ extension FederationUnderTest {
     package var operations: RunRecord.Operations {
         var operations = state.withLock { $0.operations }
         operations.exported = exporters.rows
+        operations.doctorRuns += subscriber?.operations.doctorRuns ?? []
         return operations
     }
 

@@ -30,6 +30,19 @@ extension FederationUnderTest {
             let brought = state.withLock { $0.brought }
             leaks += try await searchMemory(of: node, search.search(outside: held, except: brought))
         }
+        return leaks + (try await searchPartner(for: wanted))
+    }
+
+    /// The partner may know the published keys, and nothing else of the owner.
+    private func searchPartner(for wanted: [LeakSearch.Wanted]) async throws -> [String] {
+        guard let subscriber else { return [] }
+        let unpublished = wanted.filter { !$0.label.contains("/\(PartnerLink.tenant)/") }
+        let search = LeakSearch(wanted: unpublished).search(outside: [])
+        var leaks: [String] = []
+        for node in subscriber.nodes {
+            leaks += try await subscriber.searchDisk(of: node, search)
+            leaks += try await subscriber.searchMemory(of: node, search)
+        }
         return leaks
     }
 

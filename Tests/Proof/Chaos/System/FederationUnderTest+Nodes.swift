@@ -15,7 +15,11 @@ extension FederationUnderTest {
 
     package func stop(_ nodes: [String]) async throws { try await processes.stop(nodes) }
 
-    package func start(_ nodes: [String]) async throws { try await start(nodes) { LocalFederation.isReady($0) } }
+    package func start(_ nodes: [String]) async throws {
+        async let ofPartner: Void? = subscriber?.start(nodes.filter { topology.node(named: $0) == nil })
+        try await start(nodes) { LocalFederation.isReady($0) }
+        try await ofPartner
+    }
 
     /// Starts those that do not run, and returns when each is `awaited`.
     func start(_ nodes: [String], until awaited: @escaping @Sendable (FederationTopology.Node) -> Bool) async throws {

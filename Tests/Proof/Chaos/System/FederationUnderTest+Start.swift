@@ -42,6 +42,7 @@ extension FederationUnderTest {
         for load in scenario.loads where load.kind == .proxy { try await startProxy(for: load) }
         for placement in scenario.exports { try await startExporter(of: placement) }
         if scenario.hasDrills { try await allowDrills() }
+        try await startPartner()
         let version = await statusClient.status(of: nodes.first ?? "", timeout: .seconds(2))?.version ?? ""
         if !version.isEmpty { state.withLock { $0.version = "clavigerd \(version)" } }
     }
@@ -114,6 +115,8 @@ extension FederationUnderTest {
     }
 
     package func end() async {
+        await state.withLock { exchange(&$0.partnerLoad, with: nil) }?.cancel()
+        await subscriber?.end()
         let (watch, statusClient) = state.withLock { state in
             let taken = (state.watch, state.statusClient)
             state.watch = nil

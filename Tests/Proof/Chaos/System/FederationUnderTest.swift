@@ -1,5 +1,6 @@
 package import ClientAPI
 package import FederationHarness
+import Files
 import Identity
 import LocalDeployment
 package import NIOCore
@@ -31,6 +32,7 @@ package final class FederationUnderTest: FederationSystem {
         var backups: [String: (began: Int64, BackupOperator.Backup)] = [:]
         var restores: [RunRecord.Restore] = []
         var operations = RunRecord.Operations()
+        var partnerLoad: PartnerLoad?
     }
 
     /// What a node is started with.
@@ -66,6 +68,8 @@ package final class FederationUnderTest: FederationSystem {
     let pages: [String: FaultPage]
     /// A tenant of the run's own, whose name is nowhere else.
     let tenant: String
+    /// The federation of the scenario's partner, in the same network.
+    let subscriber: FederationUnderTest?
     let state = Mutex(State())
 
     var federation: LocalFederation { deployment.federation.withLock { $0 } }
@@ -77,21 +81,50 @@ package final class FederationUnderTest: FederationSystem {
     /// - Parameters:
     ///   - network: a new one for this run; nil puts all on this machine's loopback.
     ///   - seed: the run's, for names that tell runs apart.
-    package init(
+    package convenience init(
         scenario: Scenario, programs: ChaosPrograms, folder: String, network: VirtualNetwork?, seed: UInt64
     ) async throws {
         try programs.check(for: scenario)
-        let original = try FederationTopology.load(from: scenario.topology)
-        let path = try RunTopology.write(
-            original, isNetworked: network != nil, servesHTTP: scenario.needsProxy, to: folder)
-        let federation = try LocalFederation(
-            topologyPath: path, layout: try LocalLayout("\(folder)/f"), hosts: network == nil ? .loopback : .any)
-        let nodes = federation.topology.nodes
-        let regions = federation.topology.regions.map(\.name)
-        let sites = nodes.map { NetworkPlan.Site.node($0.name, region: $0.region) } + regions.map { .clients($0) }
+        let own = try Self.federation(of: scenario, in: folder, isNetworked: network != nil)
+        let partnerFolder = "\(folder)/p"
+        let other = try scenario.ofPartner.map { scenario in
+            (scenario: scenario, federation: try Self.federation(of: scenario, in: partnerFolder, isNetworked: true))
+        }
+        let topologies = [own.topology] + (other.map { [$0.federation.topology] } ?? [])
+        let nodes = topologies.flatMap(\.nodes)
+        let clients = topologies.flatMap(\.regions).map { NetworkPlan.Site.clients($0.name) }
+        let sites = nodes.map { NetworkPlan.Site.node($0.name, region: $0.region) } + clients
         let joined = try SiteNetwork(
             network, plan: NetworkPlan(sites: sites, distances: scenario.distances),
             numbers: Dictionary(uniqueKeysWithValues: nodes.map { ($0.name, $0.number) }))
+        var subscriber: FederationUnderTest?
+        if let other {
+            subscriber = try await FederationUnderTest(
+                other.federation, scenario: other.scenario, programs: programs, folder: partnerFolder, on: joined,
+                seed: seed, subscriber: nil)
+        }
+        try await self.init(
+            own, scenario: scenario, programs: programs, folder: folder, on: joined, seed: seed, subscriber: subscriber)
+    }
+
+    private static func federation(of scenario: Scenario, in folder: String, isNetworked: Bool) throws
+        -> LocalFederation
+    {
+        try PrivateFile.makeDirectory(folder)
+        let original = try FederationTopology.load(from: scenario.topology)
+        let path = try RunTopology.write(
+            original, isNetworked: isNetworked, servesHTTP: scenario.needsProxy, to: folder)
+        return try LocalFederation(
+            topologyPath: path, layout: try LocalLayout("\(folder)/f"), hosts: isNetworked ? .any : .loopback)
+    }
+
+    private init(
+        _ federation: LocalFederation, scenario: Scenario, programs: ChaosPrograms, folder: String,
+        on joined: SiteNetwork, seed: UInt64, subscriber: FederationUnderTest?
+    ) async throws {
+        let nodes = federation.topology.nodes
+        let regions = federation.topology.regions.map(\.name)
+        self.subscriber = subscriber
         self.scenario = scenario
         self.programs = programs
         self.folder = folder
@@ -118,7 +151,7 @@ package final class FederationUnderTest: FederationSystem {
                 })
         }
         self.pages = pages
-        self.processes = NodeProcesses(processes)
+        self.processes = NodeProcesses(processes + (subscriber?.processes.all ?? []))
     }
 
     // MARK: - What is where
@@ -135,6 +168,8 @@ package final class FederationUnderTest: FederationSystem {
         clock.begin()
         exporters.begin()
         proxies.beginLoads(for: scenario.length, in: self)
+        subscriber?.beginClock()
+        state.withLock { $0.partnerLoad }?.begin(for: scenario.length)
     }
 
     // MARK: - Clients

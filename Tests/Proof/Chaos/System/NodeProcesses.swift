@@ -9,6 +9,8 @@ struct NodeProcesses: Sendable {
         self.processes = Dictionary(processes.map { ($0.name, $0) }, uniquingKeysWith: { first, _ in first })
     }
 
+    var all: [NodeProcess] { Array(processes.values) }
+
     subscript(name: String) -> NodeProcess {
         get throws(TestFailure) {
             guard let process = processes[name] else { throw TestFailure(name, "there is no such node") }

@@ -8,7 +8,7 @@ struct ScenarioMistakeTests {
     static let inWhole: KeyValuePairs<String, String> = [
         "short: yes => shrt: yes": "shrt: unknown field; did you mean 'short'? \(keys)",
         "short: yes => short: true": "short: 'true' is neither 'yes' nor 'no'",
-        "[R1, R16] => [R1, R26]": "promises[1]: 'R26' is no promise; known are R1 to R25",
+        "[R1, R16] => [R1, R28]": "promises[1]: 'R28' is no promise; known are R1 to R27",
         "short: yes => subject: consul": "subject: 'consul' is not a known value; expected one of: claviger, etcd",
         "short: yes => release: 0.0": "release: '0.0' is no release; known are 0.1, 0.2",
         "local.yaml => lokal.yaml": "topology: ../topology/lokal.yaml: cannot be opened: No such file or directory",
@@ -50,7 +50,7 @@ struct ScenarioMistakeTests {
 
     static let keys =
         "expected one of: title, promises, short, subject, topology, distances, load, length, schedule, expect, release"
-        + ", export"
+        + ", export, partner"
     static let regions = "expected one of: eu-west, eu-central, eu-north, us-east, us-central, us-west"
     static let noLoad =
         "there is no such load of claviger; expected one of: writes, lifecycle, crypto, kubernetes, probe, pinned, "
@@ -119,6 +119,7 @@ struct ScenarioMistakeTests {
             "schedule[0].left: '1GB' is not a number of bytes; write it as 0, 64KiB or 2MiB",
         "at: 1s, slowProcessor: eu-west, share: 100%":
             "schedule[0].share: a share of its time is above 0% and below 100%",
+        "at: 1s, kill: partner": "schedule[0].kill: the scenario has no 'partner'",
         "at: 1s, mend: links": "schedule[0].mend: only the 'network' can be mended",
         "at: -1s, kill: eu-west": "schedule[0].at: '-1s' is not a duration; write it as 500us, 250ms, 10s, 5m or 24h",
     ]

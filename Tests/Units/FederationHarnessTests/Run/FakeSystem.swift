@@ -62,6 +62,7 @@ final class FakeSystem: SystemUnderTest {
             case .leader: place.nodes.append(leader)
             case .followers(_, let count): place.nodes += nodes.filter { $0 != leader }.suffix(count)
             case .holders, .all: place.nodes += nodes
+            case .ofPartner: throw TestFailure("partner", "there is none")
             case .same: throw TestFailure("same", "was to be resolved before")
             }
         }

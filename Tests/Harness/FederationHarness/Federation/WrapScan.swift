@@ -1,12 +1,12 @@
 import Bytes
 import Files
-import Foundation
+import FoundationEssentials
+import Glibc
 import KeyCrypto
-import LocalDeployment
 
 /// Finds every wrap in the bytes of files and tries it with every epoch key, without asking any database what is still
 /// in use. The layouts are those of docs/reference/formats.md. Tables are not compressed.
-struct WrapScan {
+package struct WrapScan {
     private static let (headerSize, saltSize, wrapSize) = (8, 32, 92)
     /// Of RocksDB's write-ahead log.
     private static let (blockSize, recordHeaderSize) = (32_768, 7)
@@ -16,32 +16,36 @@ struct WrapScan {
     private var epochKeys: [SharedSecret] = []
     private var cluster: [UInt8] = []
 
-    /// Takes wraps from all files of the federation, and epoch keys from those of the nodes named.
-    init(_ federation: TestFederation, keysOf nodes: [String] = TestFederation.allNodes) throws {
-        try Self.eachFile(under: federation.federation.layout.root) { path, bytes in
-            findWraps(in: bytes, of: path)
-            if path.hasSuffix(".log") { findWraps(in: Self.withoutFraming(bytes), of: path) }
-        }
-        for files in nodes.map(federation.files) {
-            var passphrase = Array(try TextFile.read(files.passphrasePath, limit: 4096).utf8)
-            let seal = try PassphraseSeal(passphrase: SecretBytes(wiping: &passphrase))
-            try Self.eachFile(under: files.path) { path, bytes in
-                var reader = ByteReader(bytes)
-                guard reader.expect(Array("CLVE".utf8) + [1]), let id = reader.field(),
-                    let replica = reader.integer(UInt64.self)
-                else { return }
-                cluster = id
-                epochKeys += try EpochStoreFile.decode(bytes, cluster: id, replica: replica, path: path, seal: seal)
-                    .entries.values.map(\.key)
+    /// Takes wraps from all files under the folders, and no epoch key yet. Blocks.
+    package init(wrapsUnder folders: [String]) throws {
+        for folder in folders {
+            try Self.eachFile(under: folder) { path, bytes in
+                findWraps(in: bytes, of: path)
+                if path.hasSuffix(".log") { findWraps(in: Self.withoutFraming(bytes), of: path) }
             }
         }
     }
 
-    /// The files in which any of these wraps stands.
-    func files(with sought: [[UInt8]]) -> Set<String> { Set(sought.flatMap { wraps[$0] ?? [] }) }
+    /// Takes the epoch keys from all files under a folder of one node. Blocks.
+    package mutating func addEpochKeys(under folder: String, passphrasePath: String) throws {
+        var passphrase = Array(try TextFile.read(passphrasePath, limit: 4096).utf8)
+        let seal = try PassphraseSeal(passphrase: SecretBytes(wiping: &passphrase))
+        try Self.eachFile(under: folder) { path, bytes in
+            var reader = ByteReader(bytes)
+            guard reader.expect(Array("CLVE".utf8) + [1]), let id = reader.field(),
+                let replica = reader.integer(UInt64.self)
+            else { return }
+            cluster = id
+            epochKeys += try EpochStoreFile.decode(bytes, cluster: id, replica: replica, path: path, seal: seal)
+                .entries.values.map(\.key)
+        }
+    }
 
-    /// The wraps of a version of tenant `eu/acme` to which some epoch key leads.
-    func opening(version: UInt32, of keyID: [UInt8]) throws -> [[UInt8]] {
+    /// The files in which any of these wraps stands.
+    package func files(with sought: [[UInt8]]) -> Set<String> { Set(sought.flatMap { wraps[$0] ?? [] }) }
+
+    /// The wraps of a version to which some epoch key leads.
+    package func opening(version: UInt32, of keyID: [UInt8], placement: String, tenant: String) throws -> [[UInt8]] {
         let hierarchy = try KeyHierarchy(cluster: cluster)
         let open = { (wrap: [UInt8], keys: [SharedSecret], scope: WrapScope) in
             keys.compactMap { try? SharedSecret(hierarchy.unwrap(wrap, under: $0.bytes, scope: scope)) }.first
@@ -49,12 +53,14 @@ struct WrapScan {
         let outer = { (wrap: [UInt8]) in wrap.bigEndian(at: 4, as: UInt32.self) }
         let tenantKeys = Set(wraps.keys.map(outer)).flatMap { number in
             wraps.keys.compactMap {
-                open($0, epochKeys, .tenantKey(placement: "eu", tenant: "acme", tenantKey: number, epoch: outer($0)))
+                let scope = WrapScope.tenantKey(
+                    placement: placement, tenant: tenant, tenantKey: number, epoch: outer($0))
+                return open($0, epochKeys, scope)
             }
         }
         return wraps.keys.filter {
             let scope = WrapScope.keyVersion(
-                placement: "eu", tenant: "acme", keyID: keyID, version: version, tenantKey: outer($0))
+                placement: placement, tenant: tenant, keyID: keyID, version: version, tenantKey: outer($0))
             return open($0, tenantKeys, scope) != nil
         }
     }
@@ -84,7 +90,7 @@ struct WrapScan {
     private static func eachFile(under folder: String, _ body: (String, [UInt8]) throws -> Void) throws {
         for path in try FileManager.default.subpathsOfDirectory(atPath: folder).map({ "\(folder)/\($0)" })
         where try FileManager.default.attributesOfItem(atPath: path)[.type] as? FileAttributeType == .typeRegular {
-            try body(path, Array(try Data(contentsOf: URL(fileURLWithPath: path))))
+            try body(path, Array(try Data(contentsOf: URL(filePath: path))))
         }
     }
 }
