@@ -322,7 +322,8 @@ package struct KeyRequest: Hashable, Sendable {
             key = name
         case .initialize, .admitHolder, .removeHolder, .updatePlacement, .beginEpoch, .recordReceipt, .activateEpoch,
             .retireEpoch, .putTenantKey, .putPolicy, .deletePolicy, .raiseFeatureLevel, .assignReplicas, .close,
-            .lifecycle, .maintenance, .access, .backup, .importVersion, .secret, .transit, .resources, .object:
+            .lifecycle, .maintenance, .access, .backup, .importVersion, .secret, .transit, .resources, .object,
+            .publication:
             return nil
         }
         self.init(action, of: key, principal: command.header.principal, idempotency: command.header.idempotency)
