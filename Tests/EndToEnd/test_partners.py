@@ -10,11 +10,11 @@ from typing import Any
 
 import pytest
 import raw_grpc
-from grpc_calls import Connection, methods
-from partner_callers import Supplier, der, tls_refusal
+from grpc_calls import Connection, issue_identity, methods
+from partner_callers import Supplier, await_holders, der, tls_refusal
 from partner_site import SHOP_NODES, PartnerSite
 
-from local_federation import ROOT, Federation
+from local_federation import ROOT, Federation, wait_for
 
 NODE = SHOP_NODES[0]
 ALL_PROTOS = tuple(sorted(file.name for file in (ROOT / "Sources/Protocols/ClientAPI/Protos").glob("*.proto")))
@@ -61,17 +61,19 @@ def test_both_sides_see_one_fingerprint_and_a_client_with_the_file_uses_a_key(pa
     assert (known["trustDomain"], known["placement"], known["operatedUnder"]) == ("shop.example", "eu", ["EU"])
     assert sorted(known["endpoints"]) == sorted(shop.endpoints().values())
 
-    trust = ["--trust", str(partners.shop_file), "--endpoint", shop.endpoints()[NODE], "--only"]
-    denied = bank.claviger("encrypt", "eu/supplied/orders", *trust, stdin=b"order", check=False)
-    assert "lacks the right encrypt" in denied.stderr
-    shop.allow(placement="eu", tenant="supplied", actions=["use"], principal=f"spiffe://{bank.trust_domain}/operator/*")
-    sealed = bank.claviger("encrypt", "eu/supplied/orders", *trust[:2], stdin=b"order").stdout
+    principal = f"spiffe://{bank.trust_domain}/workload/till"
+    as_partner = ["--trust", str(partners.shop_file), "--identity", str(issue_identity(bank, principal))]
+    encrypt_order = ["encrypt", "eu/supplied/orders", *as_partner]
+    assert "lacks the right encrypt" in bank.claviger(*encrypt_order, stdin=b"order", check=False).stderr
+    shop.allow(placement="eu", tenant="supplied", actions=["use"], principal=principal)
+    await_holders(shop, "eu")
+    sealed = bank.claviger(*encrypt_order, stdin=b"order").stdout
     assert shop.claviger("decrypt", stdin=sealed).stdout == b"order"
 
     # The file takes the place of the client's own authorities, and does not join them.
-    own_node = next(iter(bank.endpoints().values()))
-    confused = bank.claviger("partner", "list", "dr", *trust[:2], "--endpoint", own_node, "--timeout", "1", check=False)
-    assert f"was not issued by an authority in {partners.shop_file}" in confused.stderr
+    at_home = [*encrypt_order, "--endpoint", next(iter(bank.endpoints().values())), "--timeout", "1"]
+    cause = f"was not issued by an authority in {partners.shop_file}"
+    wait_for("the client refuses its own node", lambda: cause in bank.claviger(*at_home, check=False).stderr)
 
 
 def test_a_partners_authority_vouches_for_no_other_trust_domain(shop, supplier):
