@@ -49,9 +49,17 @@ extension Key {
         }
         guard !publications[place].hasOutlived(report) else { return }
         if report.subscription > publications[place].subscription {
+            if !report.held.isEmpty, publications[place].isSubscriptionWiped {
+                publications[place].renewLease(now: now, in: lifecycle)
+            }
             publications[place].subscription = report.subscription
             publications[place].isSubscriptionWiped = false
-            updateDeliveries(to: delivery.partner) { line, _ in line.confirmedAt = nil }
+            updateDeliveries(to: delivery.partner) { line, version in
+                line.confirmedAt = nil
+                // A recovery of the partner may have undone a wipe that one of its holders had not applied.
+                guard line.isWiped, report.held.contains(version.number) else { return }
+                line = Delivery(partner: line.partner, deliveredAt: line.deliveredAt)
+            }
         }
         assumeHoldings(of: report, at: place, now: now, in: lifecycle)
         takeConfirmation(of: report, under: publications[place], now: now)

@@ -1,13 +1,14 @@
 /// Makes the versions of a copy follow those of its owner. Apply destroys afterwards what the owner has destroyed.
 extension Key {
     /// Whether the owner's key continues this copy. After a restore the owner may lack versions, have other material
-    /// under their numbers, or protect with a version that the copy has destroyed.
+    /// under their numbers, or protect now or next with a version that the copy has destroyed.
     func matches(_ published: PublishedKey) -> Bool {
         guard algorithm == published.algorithm, purpose == published.purpose,
             versions.count <= published.versions.count
         else { return false }
         return zip(versions, published.versions).allSatisfy { own, owners in
-            let hasReturned = own.state == .destroyed && owners.state == .active && own.expiry == nil
+            let protects = owners.state == .active || owners.state == .preActive
+            let hasReturned = own.state == .destroyed && protects && own.expiry == nil
             return own.createdAt == owners.createdAt && !hasReturned
         }
     }

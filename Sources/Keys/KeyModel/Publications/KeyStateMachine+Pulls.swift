@@ -79,8 +79,8 @@ extension KeyStateMachine {
         try wipe(&subscription, for: .destroyed, index: index, now: now, in: &table)
     }
 
-    /// A copy without versions, or nil if another key has the ID. The wiped copy of an earlier subscription is used
-    /// again, and keeps the receipts of the versions that the owner has destroyed.
+    /// A copy without material, or nil if another key has the ID. The row of an earlier subscription's copy is used
+    /// again. None of its receipts is kept, because a refused entry may have brought the version since.
     private static func newCopy<Table: KeyTable>(
         of published: PublishedKey, for subscription: Subscription, now: Int64, in table: inout Table
     ) -> Key? {
@@ -99,9 +99,8 @@ extension KeyStateMachine {
             terms: published.terms)
         for (old, new) in zip(wiped?.versions ?? [], published.versions) {
             var version = KeyVersion(number: old.number, state: .suspended, wrapped: nil, createdAt: new.createdAt)
-            if old.createdAt == new.createdAt {
+            if old.createdAt == new.createdAt, new.state != .destroyed {
                 version.returned = VersionReturn(destroyedAt: old.destruction?.destroyedAt ?? 0, restoredAt: now)
-                if new.state == .destroyed { version = old }
             }
             copy.versions.append(version)
         }

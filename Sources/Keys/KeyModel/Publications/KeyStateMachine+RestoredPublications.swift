@@ -14,6 +14,12 @@ extension KeyStateMachine {
         }
         for var subscription in subscriptions(in: &table) {
             subscription.serial = nextSerial(after: subscription, now: now, in: &table)
+            if subscription.wipe?.isAcknowledged == false, let epoch = table.epochStatus().current {
+                // The lost holders may have the copy of a later subscription, so the wipe must wait for them.
+                subscription.wipe?.destruction = Destruction(
+                    at: now, lastEpoch: epoch, backupRetention: lifecycle.settings.backupRetention)
+                replaceKeys(of: subscription.name.tenant, upTo: epoch, in: &table)
+            }
             put(subscription, now: now, in: &table)
         }
     }

@@ -34,7 +34,7 @@ package struct PullTicket: Sendable {
             report.held = copy.heldVersions
             report.uses = Self.uses(of: copy, in: view, now: now)
         }
-        if let copy, isSettled, !subscription.hasDiverged {
+        if let copy, isSettled, !subscription.hasDiverged, subscription.wipe == nil {
             if subscription.isFollowingOwner { report.confirmed = subscription.revision }
             report.wipes = Self.wipes(of: copy, in: view)
         }
@@ -89,5 +89,5 @@ package struct PullTicket: Sendable {
 
 extension Subscription {
     /// Whether the copy has exactly the states of `revision`.
-    fileprivate var isFollowingOwner: Bool { wipe == nil && (ownerStatus == .published || ownerStatus == .withheld) }
+    fileprivate var isFollowingOwner: Bool { ownerStatus == .published || ownerStatus == .withheld }
 }

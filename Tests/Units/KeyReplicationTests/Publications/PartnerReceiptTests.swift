@@ -13,6 +13,10 @@ struct PartnerReceiptTests {
         try pair.pull(times: 2)
     }
 
+    private var removal: KeyCommand.Body {
+        .publication(.unsubscribe(pair.copyName, evenIfUsed: false, reportsWipe: true))
+    }
+
     private func restored(_ items: [BackupItem], at time: Int64) throws -> RestoreFixture {
         let group = try RestoreFixture()
         group.time = time
@@ -87,7 +91,7 @@ struct PartnerReceiptTests {
     @Test func `late reports of an earlier subscription change nothing`() throws {
         try pair.rotate()
         let wanting = try pair.ticket()
-        try pair.subscriber.accept([.publication(.unsubscribe(pair.copyName, evenIfUsed: false, reportsWipe: true))])
+        try pair.subscriber.accept([removal])
         try pair.subscriber.completeTurnover()
         let wiped = try pair.ticket()
         _ = try pair.send(wiped)
@@ -98,7 +102,56 @@ struct PartnerReceiptTests {
         #expect(try pair.key.versions.map { $0.deliveries[0].isWiped } == [false, false])
     }
 
+    @Test func `the receipt of an earlier copy says nothing of a version that a later pull has brought`() throws {
+        try pair.rotateWithPartner()
+        try pair.subscriber.accept([removal])
+        try pair.subscriber.completeTurnover()
+        try pair.subscribe()
+        let late = try pair.send(pair.ticket())
+        try pair.destroy(version: 1)
+        try pair.pull(times: 2)
+        #expect(try pair.apply(late) == .pullOvertaken)
+        #expect(try pair.receipt().partners[0].wipe.goneFromStores == nil)
+        try pair.subscriber.completeTurnover()
+        try pair.pull()
+        #expect(try pair.receipt().partners[0].wipe.isComplete)
+    }
+
     // MARK: Restores
+
+    @Test func `a recovered subscriber reopens a wipe that it has lost`() throws {
+        var wiped = try pair.ticket().report
+        wiped.wantsVersions = false
+        wiped.wantsLease = false
+        wiped.held = []
+        wiped.wholeWipe = WipeDates()
+        let record = PublicationCommand.RecordDelivery(
+            key: try pair.key.id, partner: "bank", servePlaintextAt: ["EU"], report: wiped)
+        try pair.owner.accept([.publication(.recordDelivery(record))])
+        #expect(try pair.key.versions[0].deliveries[0].isWiped)
+        try pair.subscriber.take(.close(RestoreFixture.origin(""), Restoration.Opening()))
+        try pair.pull()
+        #expect(try !pair.key.versions[0].deliveries[0].isWiped && pair.key.publications[0].lease != nil)
+    }
+
+    @Test func `a wipe that is not reported yet waits for the turnover after a recovery`() throws {
+        try pair.subscriber.accept([removal])
+        try pair.subscriber.completeTurnover()
+        #expect(try pair.ticket().report.wholeWipe?.isComplete == true)
+        try pair.subscriber.take(.close(RestoreFixture.origin(""), Restoration.Opening()))
+        #expect(try pair.ticket().report.wholeWipe == WipeDates())
+    }
+
+    @Test func `a restored owner's pending version that the copy has destroyed halts the subscription`() throws {
+        try pair.rotate()
+        let backup = try pair.owner.backup()
+        try pair.destroy(version: 2)
+        try pair.pull()
+        pair.owner = try restored(backup, at: pair.owner.time + 1)
+        try pair.publish()
+        try pair.pull()
+        #expect(pair.state == .diverged)
+    }
 
     @Test func `a restored owner assumes every delivery, and delivers nothing until it publishes again`() throws {
         try pair.rotate()
