@@ -17,6 +17,8 @@ struct PartnershipHistory {
         let sentAt: UInt64
         /// Milliseconds by which the sender's date was wrong.
         let senderJump: Int64
+        /// A sender that lags counts from an earlier tick, which only shortens its lease.
+        let hadNewestCount: Bool
         /// A restore or a recovery of either side loses what was promised with the lease.
         let ownerHistory: Int
         let subscriberHistory: Int

@@ -64,7 +64,8 @@ extension SimulatedPartnership {
 
     /// Called whenever the rows of either side have changed, and as time passes.
     func checkBothSides() {
-        guard !isAtRest, let view = owner.view else { return }
+        // A node whose write has stalled shows entries that are not followed yet.
+        guard !isAtRest, let view = owner.view, view.position.index == owner.known?.wraps.checked.index else { return }
         let keys = sharedKeys(in: view)
         if history.ownerHistory != owner.history {
             history.ownerHistory = owner.history
@@ -138,6 +139,7 @@ extension SimulatedPartnership {
             "\(node.name) serves \(copy.name) \(passed - allowed) ms after the lease that counts from its pull")
         guard copy.origin?.hasLapsed == true else { return }
         note(.leaseEndedByCount)
+        guard lease.hadNewestCount else { return }
         let fastest = subscriber.federation.machines.map(\.clock.rate).max() ?? 1000
         require(now >= lease.end(atRate: fastest), "I67", "counted time has ended the lease of \(copy.name) early")
     }
@@ -185,7 +187,7 @@ extension SimulatedPartnership {
         let identity = VersionIdentity(version, of: copy)
         let tombstone = PartnershipHistory.Tombstone(version: identity, subscription: subscription?.serial ?? 0)
         var name: String { "version \(version.number) of \(copy.name)" }
-        guard version.state != .destroyed else {
+        guard version.state == .destroyed else {
             require(!history.tombstones.contains(tombstone), "I69", "\(name) is back")
             guard version.wrapped != nil else { return }
             if version.returned != nil { note(.copyResubscribed) }

@@ -14,6 +14,7 @@ extension SimulatedPartnership {
         let sentAt: UInt64
         /// Milliseconds by which the sender's date was wrong.
         let senderJump: Int64
+        let hadNewestCount: Bool
     }
 
     /// An answer on the link. Its material is the owner's symbolic key of each version.
@@ -40,7 +41,8 @@ extension SimulatedPartnership {
                 require((try? request.check()) != nil, "I70", "the subscriber has made a malformed request")
                 for ticket in page {
                     let pull = Pull(
-                        ticket: ticket, request: request, sender: holder, sentAt: now, senderJump: node.clock.jump)
+                        ticket: ticket, request: request, sender: holder, sentAt: now, senderJump: node.clock.jump,
+                        hadNewestCount: holder.view.lifecycle.elapsed == subscriber.view?.lifecycle.elapsed)
                     carry { [unowned self] in receive(pull) }
                 }
             }
@@ -131,6 +133,7 @@ extension SimulatedPartnership {
         guard reply.answer.grantsLease, let key = reply.answer.key else { return }
         history.proposedLeases[payload] = PartnershipHistory.Lease(
             key: key.id, length: key.terms.leaseLength, sentAt: pull.sentAt, senderJump: pull.senderJump,
+            hadNewestCount: pull.hadNewestCount,
             ownerHistory: reply.ownerHistory, subscriberHistory: subscriber.history)
     }
 

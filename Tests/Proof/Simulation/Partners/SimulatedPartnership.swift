@@ -30,6 +30,9 @@ final class SimulatedPartnership {
         }
     }
 
+    /// The true time by which the faults begin in any case.
+    private static let longestCalm: UInt64 = 15_000_000_000
+
     let owner: Side
     let subscriber: Side
     var random: Randomness
@@ -66,6 +69,7 @@ final class SimulatedPartnership {
         var running = [owner.federation, subscriber.federation]
         defer { for side in [owner, subscriber] { side.federation.end() } }
         for federation in running { federation.begin() }
+        keepCalm()
         repeatUntilRest(every: 20..<120) { $0.operateOwner() }
         repeatUntilRest(every: 50..<250) { $0.operateSubscriber() }
         repeatUntilRest(every: 40..<100) { $0.pull() }
@@ -81,15 +85,30 @@ final class SimulatedPartnership {
         return nil
     }
 
+    /// Puts all faults off until the first copy exists. A publication takes so many entries that it seldom comes about
+    /// among them.
+    private func keepCalm() {
+        guard history.appliedLeases.isEmpty, now < Self.longestCalm else { return }
+        let pause: UInt64 = 50_000_000
+        for federation in [owner.federation, subscriber.federation] {
+            federation.quietUntil = max(federation.quietUntil, now + 2 * pause)
+            federation.troubleEnds += pause
+            federation.disaster.dueAt += pause
+        }
+        after(pause) { [unowned self] in keepCalm() }
+    }
+
     private func look() {
         checkBothSides()
-        guard !isTroubled, unsettled == nil else { return }
+        // What operators have proposed during the faults may still be committed for a while.
+        let healingSince = max(owner.federation.healingSince, subscriber.federation.healingSince)
+        guard !isTroubled, now > healingSince + 3_000_000_000, unsettled == nil else { return }
         record("the partners are at rest")
         isAtRest = true
     }
 
     private func cutLink() {
-        guard isTroubled, now >= cutUntil, random.draw(below: 2) == 0 else { return }
+        guard isTroubled, !history.appliedLeases.isEmpty, now >= cutUntil, random.draw(below: 2) == 0 else { return }
         cutUntil = now + milliseconds(200..<5000)
         record("the link is cut")
     }
@@ -131,8 +150,6 @@ extension SimulationPlan {
         var owner = self
         owner.faults.subtract(.notWithPartners)
         owner.olderPrograms = []
-        // Approvals and the first pulls take some seconds.
-        owner.trouble += 4_000_000_000
         var subscriber = SimulationPlan(seed: seed ^ 1 << 62, faults: owner.faults)
         subscriber.placements = Array(subscriber.placements.prefix(1))
         subscriber.clients = 0
