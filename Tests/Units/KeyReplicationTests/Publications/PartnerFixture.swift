@@ -64,7 +64,9 @@ final class PartnerFixture {
     var key: Key { get throws { try #require(owner.key) } }
     var copy: Key { get throws { try #require(subscriber.view.key(KeyID(high: 0, low: 1))?.key) } }
     var subscription: Subscription? { subscriber.view.subscription(named: copyName)?.subscription }
-    var state: Subscription.State? { subscription?.state(of: try? copy, at: subscriber.time) }
+    var state: Subscription.State? {
+        subscriber.view.subscription(named: copyName).map { $0.subscription.state(of: $0.copy, at: subscriber.time) }
+    }
 
     /// Why the copy does not open with this version now.
     func obstacle(_ number: UInt32 = 1) throws -> Refusal.Reason? {
