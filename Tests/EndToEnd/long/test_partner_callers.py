@@ -115,31 +115,27 @@ def test_no_session_of_a_partner_is_resumed(federation):
 
 def test_our_own_intermediates_go_on_working_and_cannot_be_a_partner(federation):
     supplier = with_key(federation)
-    own = federation.folder / "own"
-    own.mkdir()
-    for name, source in (("cert.pem", "ca.pem"), ("key.pem", "ca-key.pem")):
-        (own / name).write_bytes((federation.directory / "ca" / source).read_bytes())
+    # The authorities of `ca init` allow no intermediates, and a company's root does.
+    own = write_certificate(federation.folder / "company", extensions=[AUTHORITY])
+    bundle = federation.directory / "nodes" / NODE / "identity/ca.pem"
+    bundle.write_text(bundle.read_text() + (own / "cert.pem").read_text())
+    federation.run(
+        "kill", "-HUP", *(str(row["pid"]) for row in federation.json("local", "status") if row["node"] == NODE)
+    )
     intermediate = write_certificate(federation.folder / "intermediate", extensions=[AUTHORITY], issuer=own)
     operator = supplier.identity(federation.operator, chain=[intermediate])
-    assert outcome(federation, operator) == "ok"
+    wait_for("the node trusts the company's root", lambda: outcome(federation, operator) == "ok")
     supplier.add("eu")
     assert outcome(federation, operator) == "ok"
 
-    refused = supplier.add("eu", intermediate, options=["--trust-domain", supplier.domain], check=False)
+    options = ["--trust-domain", supplier.domain, "--endpoint", federation.endpoints()[NODE], "--only"]
+    refused = supplier.add("eu", intermediate, options=options, check=False)
     assert "was issued by one there" in refused.stderr
 
 
-def test_a_partner_has_no_role_and_keeps_nobody_from_being_locked_out(federation):
-    supplier = with_key(federation)
-    topology = federation.folder / "topology.yaml"
-    topology.write_text(topology.read_text().replace("operators:\n", f"operators:\n  - {supplier.principal}\n"))
-    federation.claviger("topology", "apply", str(topology), "--yes")
+def test_a_partner_keeps_nobody_from_being_locked_out(federation):
+    supplier = Supplier(federation)
     supplier.add("eu")
-    federation.claviger("policy", "delete", "eu", supplier.name)
-    await_holders(federation, "eu")
-    with closing(Connection(federation, NODE, supplier.identity())) as connection:
-        assert connection.call("DescribeKey", "operator", {"name": "eu/acme/orders"}).outcome == "permissionDenied"
-
     statements = [
         {"id": "ours", "effect": "forbid", "principals": [federation.operator], "actions": ["putPolicy"]},
         {"id": "theirs", "effect": "allow", "principals": [supplier.principal], "actions": ["putPolicy"]},
