@@ -136,6 +136,9 @@ def test_a_subscription_waits_for_its_publication_and_both_sides_keep_records(si
     assert total(subscriber_metrics, "claviger_pulls_total", 'result="ok"') >= 1
     assert total(subscriber_metrics, "claviger_subscriptions", 'state="live"') >= 1
     assert site.tenant not in owner_metrics + subscriber_metrics
+    # A node can die after it has sent its answer.
+    for federation, nodes in ((site.shop, SHOP_NODES), (site.bank, BANK_NODES)):
+        assert [probe(federation, node, "/livez")[0] for node in nodes] == [200] * len(nodes)
 
 
 def total(exposition: str, name: str, label: str = "") -> float:
