@@ -115,7 +115,7 @@ def test_no_session_of_a_partner_is_resumed(federation):
 
 def test_our_own_intermediates_go_on_working_and_cannot_be_a_partner(federation):
     supplier = with_key(federation)
-    # The authorities of `ca init` allow no intermediates, and a company's root does.
+    # The authorities of `ca init` have the path length 0, which a node with partners enforces. A company's has none.
     own = write_certificate(federation.folder / "company", extensions=[AUTHORITY])
     bundle = federation.directory / "nodes" / NODE / "identity/ca.pem"
     bundle.write_text(bundle.read_text() + (own / "cert.pem").read_text())
