@@ -143,8 +143,7 @@ struct PKCS11Command: ParsableCommand {
         }
 
         private func warnOfOpenPINFile() {
-            var status = stat()
-            guard stat(pinFile, &status) == 0, status.st_mode & S_IROTH != 0 else { return }
+            guard let mode = PrivateFile.permissions(of: pinFile), mode & S_IROTH != 0 else { return }
             Console.complain("warning: the mode of \(pinFile) lets everybody read the PIN: use `chmod o-r`")
         }
 
