@@ -80,7 +80,7 @@ package struct Faults: OptionSet, Hashable, Sendable {
     package static let clouds = Faults(rawValue: 1 << 42)
     /// With `resources`: operators record what Kubernetes clusters need, and override that.
     package static let clusterRecords = Faults(rawValue: 1 << 45)
-    /// With `turnover`: KMIP clients make, name, activate and destroy keys, and operators cancel that.
+    /// With `turnover` and `resources`: KMIP clients make, name, activate and destroy keys, and operators cancel that.
     package static let objects = Faults(rawValue: 1 << 48)
     package static let disasters: Faults = [.recoveries, .restores, .returningDisks, .rivalOperators]
     /// What a disaster switches off: all else that takes disks away, moves replicas or changes feature levels.

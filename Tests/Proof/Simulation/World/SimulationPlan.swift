@@ -115,7 +115,7 @@ package struct SimulationPlan: Hashable, Sendable {
         if faults.contains(.turnover), random.draw(below: 2) == 0 { faults.insert(.resources) }
         if faults.contains(.replicaChanges), random.draw(below: 3) == 0 { faults.insert(.clouds) }
         if faults.contains(.resources), random.draw(below: 2) == 0 { faults.insert(.clusterRecords) }
-        if faults.contains(.turnover), random.draw(below: 3) == 0 { faults.insert(.objects) }
+        if faults.contains(.resources), random.draw(below: 2) == 0 { faults.insert(.objects) }
     }
 
     private mutating func drawDisaster(_ random: inout Randomness) {

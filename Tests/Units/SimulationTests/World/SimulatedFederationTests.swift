@@ -128,7 +128,7 @@ struct SimulatedFederationTests {
         ([.approvals, .crashes, .shortLogs], [.retentionShortened, .pruneApproved]),
         ([.approvals, .turnover, .crashes], [.versionExported]),
         (
-            [.objects, .turnover, .crashes, .shortLogs],
+            [.objects, .resources, .turnover, .crashes, .shortLogs],
             [.objectActivated, .objectNameRefused, .objectNameDropped, .rawKeyNotRotated]
         ),
         (
