@@ -60,6 +60,13 @@ def printed(site: RestoreSite, page: Path) -> str:
     return "".join("".join(sheet.get_text(flags=flags).split()) for sheet in pymupdf.open(paper))
 
 
+def is_split(cells: list[str], text: str) -> bool:
+    """Whether the text has a row whose longest cell goes on after its later cells, as it does on the next sheet."""
+    place = cells.index(max(cells, key=len))
+    before, longest, after = "".join(cells[:place]), cells[place], "".join(cells[place + 1 :])
+    return any(before + longest[:cut] + after + longest[cut:] in text for cut in range(1, len(longest) + 1))
+
+
 @pytest.mark.parametrize("paper", ["A4 landscape", "letter portrait"])
 @pytest.mark.parametrize("command", COMMANDS)
 def test_every_cell_is_printed(site: RestoreSite, command: str, paper: str, tmp_path: Path) -> None:
@@ -68,9 +75,11 @@ def test_every_cell_is_printed(site: RestoreSite, command: str, paper: str, tmp_
     # Some browsers and printers choose the paper themselves.
     page.write_text(text.replace("A4 landscape", paper))
     found = printed(site, page)
-    tables = {name: ["".join("".join(row).split()) for row in rows] for name, rows in Page(text).rows.items()}
-    for name, rows in tables.items():
+    for name, table in Page(text).rows.items():
+        rows = [["".join(cell.split()) for cell in row] for row in table]
         # A row that is higher than a sheet is interrupted by the titles, which every sheet repeats.
-        body = found.replace(rows[0], "") if rows else found
+        body = found.replace("".join(rows[0]), "") if rows else found
         for row in rows:
-            assert row in found or row in body, f"a row of {name or 'the facts'} is not whole"
+            assert "".join(row) in found or "".join(row) in body or is_split(row, body), (
+                f"a row of {name or 'the facts'} is not whole"
+            )

@@ -41,6 +41,10 @@ extension ReportWriter {
           tr { break-inside: avoid }
           li { white-space: normal }
         }
+        /* The widest tables fit upright paper only if every word may break. */
+        @media print and (orientation: portrait) {
+          td, td.long { overflow-wrap: anywhere; min-width: 6em }
+        }
         </style>
 
         """
