@@ -18,14 +18,15 @@ extension Key {
         return obstacle == nil ? .published : .withheld
     }
 
-    /// Adds the versions and the lease that an active publication gives for this report. The newest versions come
-    /// first, because the owner protects with them.
+    /// Adds the versions and the lease that an active publication gives for this report. The primary version comes
+    /// first, because no lease is given without it, and then the newest ones.
     package func grant(_ delivery: inout PublicationCommand.RecordDelivery, now: Int64) {
         let report = delivery.report
         guard report.wantsVersions else { return }
         let known = Set(report.held + report.wipes.map(\.version))
         let missing = versions.map(\.number).filter { !known.contains($0) && isDeliverable($0, at: now) }
-        let chosen = Array(missing.suffix(PublishedKey.maximumDelivered(of: algorithm)))
+        let byUrgency = missing.filter { $0 != primary } + missing.filter { $0 == primary }
+        let chosen = byUrgency.suffix(PublishedKey.maximumDelivered(of: algorithm)).sorted()
         guard report.wantsLease || !chosen.isEmpty, isCovered(by: report.held + chosen, at: now) else { return }
         delivery.versions = chosen
         delivery.grantsLease = true

@@ -69,7 +69,13 @@ extension KeyStateMachine {
         guard let place = key.publications.firstIndex(where: { $0.partner == partner }) else {
             throw Refusal(.notPublished, .key(name), .name(partner))
         }
-        guard key.publications[place].state != .revoked else { return .updated(key) }
+        // The partner may follow a later publication that a restore has lost. The revocation must end that one too.
+        let serial = nextResourceGeneration(now: now, in: &table)
+        key.publications[place].serial = max(key.publications[place].serial, serial)
+        guard key.publications[place].state != .revoked else {
+            table.put(key)
+            return .updated(key)
+        }
         key.publications[place].state = .revoked
         key.publications[place].endedAt = now
         if key.pendingVersion?.delivery(to: partner) != nil {

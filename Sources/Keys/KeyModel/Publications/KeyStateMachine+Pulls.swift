@@ -14,6 +14,10 @@ extension KeyStateMachine {
         }
         guard answer.position >= subscription.ownerPosition else { throw Refusal(.pullOvertaken) }
         if let id = answer.key?.id, id != subscription.key ?? id { throw Refusal(.pullOvertaken) }
+        // A placement is closed while it has no key, and a copy would be deleted with it.
+        guard try !placement(of: &table).isClosed else {
+            throw Refusal(.placementBeingRemoved, .placement(pull.name.placement))
+        }
         guard table.epochStatus().current != nil, table.tenant(pull.name.tenant) != nil else {
             throw Refusal(.keyHierarchyBroken)
         }

@@ -26,9 +26,9 @@ package struct PartnerSite: Hashable, Sendable {
         self.regions = regions
     }
 
-    /// Whether both name one placement of one federation.
+    /// Whether both name one placement of one federation. Anybody can declare a cluster ID, so the trust domain counts.
     package func isSamePlacement(as other: PartnerSite) -> Bool {
-        cluster == other.cluster && placement == other.placement
+        trustDomain == other.trustDomain && cluster == other.cluster && placement == other.placement
     }
 
     /// Why the keys of a placement may not go here, or nil. `plaintextNow` is the partner's present `servePlaintextAt`,

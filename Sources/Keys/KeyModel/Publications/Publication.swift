@@ -58,7 +58,7 @@ package struct Publication: Hashable, Sendable {
     /// As it was when the key was last published or delivered.
     package var site: PartnerSite
     package var terms: PublicationTerms
-    /// Grows each time that the key is published after an end, also across restores.
+    /// Grows with each revocation, and each time that the key is published after an end, also across restores.
     package var serial: UInt64
     package var publishedAt: Int64
     package var publishedBy: String

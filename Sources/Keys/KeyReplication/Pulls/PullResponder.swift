@@ -60,6 +60,9 @@ package struct PullResponder: Sendable {
 
         // The states that go with a lease must not be older than its record.
         let isRecorded = outcome?.key.map { $0.generation <= key.generation } ?? false
+        // The subscriber counts by the terms in the answer, which may have been changed since the record.
+        let recordedLength = outcome?.key?.publication(to: delivery.partner)?.terms.leaseLength
+        guard recordedLength ?? .max >= publication.terms.leaseLength else { return response }
         let versions = delivery.versions.compactMap(key.version)
         let areDeliverable = versions.allSatisfy { key.isDeliverable($0.number, at: now) }
         guard isRecorded, delivery.grantsLease, response.answer.status == .published, areDeliverable else {

@@ -9,6 +9,9 @@ package struct PullTicket: Sendable {
     /// could outlive the version's destruction, and would open its wrap in a refused log entry.
     package let tenantKey: TenantKeyNumber?
     private let sentAt: Deadline
+    /// An owner that has restored such a version may deliver it again. Its wrap must not reach the log, since the
+    /// subscriber's receipt would not cover it.
+    private let destroyed: Set<KeyVersionNumber>
 
     /// Nil if there is no such subscription, or if it has nothing more to pull. Every holder that can still serve must
     /// have applied the log up to `settledIndex`. `now` is in milliseconds since 1970.
@@ -18,6 +21,7 @@ package struct PullTicket: Sendable {
         guard let (subscription, copy) = view.subscription(named: name), subscription.pulls else { return nil }
         self.subscription = subscription
         sentAt = Deadline(date: now, elapsed: view.lifecycle.elapsed)
+        destroyed = Set(copy?.versions.filter { $0.state == .destroyed }.map(\.number) ?? [])
         let isSettled = subscription.changeIndex <= settledIndex
 
         var report = SubscriptionReport(source: subscription.source, subscription: subscription.serial)
@@ -64,7 +68,7 @@ package struct PullTicket: Sendable {
         guard isNews else { return nil }
         let pull = PublicationCommand.ApplyPull(
             name: subscription.name, subscription: subscription.serial, sentAt: sentAt, answer: answer,
-            material: material.sorted { $0.number < $1.number })
+            material: material.filter { !destroyed.contains($0.number) }.sorted { $0.number < $1.number })
         return .publication(.applyPull(pull))
     }
 

@@ -99,6 +99,13 @@ struct CopyTests {
         #expect(try pair.state == .keyExists && pair.copy == own)
     }
 
+    @Test func `a placement that is being removed takes no copy`() throws {
+        let pull = try pair.send(pair.ticket())
+        try pair.subscriber.accept([.close])
+        #expect(try pair.apply(pull) == .placementBeingRemoved)
+        #expect(pair.subscriber.view.keyCount == 0)
+    }
+
     @Test func `a malformed answer is refused`() throws {
         let pull = try pair.send(pair.ticket())
         let defects: [(inout PullAnswer) -> Void] = [

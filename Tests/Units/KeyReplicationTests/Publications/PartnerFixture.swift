@@ -42,7 +42,8 @@ final class PartnerFixture {
     }
 
     static func partner(
-        _ name: String, cluster: UInt8 = 1, allowing: [String] = ["EU"], operatedUnder: String = "EU"
+        _ name: String, cluster: UInt8 = 1, allowing: [String] = ["EU"], operatedUnder: String = "EU",
+        trustDomain: String? = nil
     ) throws -> Partner {
         let federation = Partner.Federation(
             clusterID: [UInt8](repeating: cluster, count: 16), placement: source.placement,
@@ -51,7 +52,7 @@ final class PartnerFixture {
         let authority = Partner.Authority(
             certificate: [1], key: "sha256:" + String(repeating: "a", count: 64), expiresAt: 1)
         return try Partner(
-            name: name, trustDomain: "\(name).example", authorities: [authority], federation: federation,
+            name: name, trustDomain: trustDomain ?? "\(name).example", authorities: [authority], federation: federation,
             operatedUnder: [operatedUnder], issuer: "spiffe://d/operator/ann")
     }
 

@@ -197,6 +197,35 @@ struct PartnerReceiptTests {
         #expect(try pair.state == .unpublished && pair.obstacle() == nil)
     }
 
+    @Test(arguments: [false, true])
+    func `a revocation after a restore also ends a publication that the restore has lost`(wasRevoked: Bool) throws {
+        let revocation = KeyCommand.Body.publication(.revoke(source, partner: "bank"))
+        var backup = try pair.owner.backup()
+        try pair.owner.accept([revocation])
+        if wasRevoked { backup = try pair.owner.backup() }
+        try pair.publish()
+        try pair.pull()
+        pair.owner = try restored(backup, at: pair.owner.time + 1)
+        try pair.pull()
+        try pair.owner.accept([revocation])
+        try pair.pull()
+        #expect(try pair.state == .revoked && pair.copy.isDestroyed)
+    }
+
+    @Test func `a version that the copy has destroyed reaches no log entry again`() throws {
+        try pair.rotateWithPartner()
+        let backup = try pair.owner.backup()
+        try pair.destroy(version: 1)
+        try pair.pull()
+        pair.owner = try restored(backup, at: pair.owner.time + 1)
+        try pair.publish()
+        let pull = try pair.send(pair.ticket(isSettled: false))
+        #expect(pull.response.versions.map(\.number) == [.first])
+        var material: [Rewrap.Version]?
+        if case .publication(.applyPull(let applied)) = try pair.command(of: pull) { material = applied.material }
+        #expect(material == [])
+    }
+
     @Test func `a recovery ends the publications too`() throws {
         try pair.rotate()
         try pair.owner.take(.close(RestoreFixture.origin(""), Restoration.Opening()))

@@ -72,6 +72,16 @@ struct PublicationTests {
         }
     }
 
+    @Test func `an answer grants no longer lease than the owner has recorded`() throws {
+        let pair = try PartnerFixture()
+        let responder = try pair.responder(to: pair.ticket())
+        try pair.owner.accept([try #require(responder.command)])
+        let recorded = CommandOutcome.updated(try pair.key)
+        try pair.publish(PartnerFixture.publication(lease: 2 * PartnerFixture.lease))
+        let response = responder.response(after: recorded, in: pair.owner.view, now: pair.owner.time)
+        #expect(response.versions.isEmpty && !response.answer.grantsLease)
+    }
+
     @Test func `a lost answer counts as a delivery, and is repeated`() throws {
         let pair = try PartnerFixture()
         _ = try pair.send(pair.ticket())
@@ -118,10 +128,13 @@ struct PublicationTests {
         #expect(try pair.obstacle() == nil && pair.obstacle(2) == nil)
     }
 
-    @Test func `another placement under the partner's name learns nothing, and closes no line`() throws {
+    @Test(arguments: [(2, "bank.example"), (1, "other.example")])
+    func `another party under the partner's name learns nothing, and closes no line`(
+        cluster: Int, domain: String
+    ) throws {
         let pair = try PartnerFixture()
         try pair.pull()
-        try pair.owner.add(PartnerFixture.partner("bank", cluster: 2))
+        try pair.owner.add(PartnerFixture.partner("bank", cluster: UInt8(cluster), trustDomain: domain))
         #expect(try pair.send(pair.ticket()).response.answer.key == nil)
         try pair.owner.accept([ResourceApprovalTests.setApprovers])
         #expect(try pair.owner.refusal(of: PartnerFixture.publication()) == .partnerPlacementChanged)
@@ -138,17 +151,21 @@ struct PublicationTests {
         #expect(try pair.obstacle() == nil)
     }
 
-    @Test func `many versions come in several answers, the primary one first`() throws {
+    @Test(arguments: [true, false])
+    func `many versions come in several answers, the primary one first`(isPrimaryNewest: Bool) throws {
         let pair = try PartnerFixture()
         let count = PublishedKey.maximumDelivered(of: .aes256) + 2
         var key = try RestoreFixture.key(versions: UInt32(count))
         key.specification.isExportable = true
+        key.versions[count - 1].state = .deactivated
+        key.primary = isPrimaryNewest ? key.primary : .first
+        key.versions[isPrimaryNewest ? count - 1 : 0].state = .active
         pair.owner = try RestoreFixture()
         try pair.owner.restore([.key(key)])
         try pair.owner.add(PartnerFixture.partner("bank"))
         try pair.publish()
         try pair.pull()
-        #expect(try pair.obstacle(UInt32(count)) == nil && pair.obstacle(2) == .versionInState)
+        #expect(try pair.obstacle(key.primary.rawValue) == nil && pair.obstacle(2) == .versionInState)
         try pair.pull()
         #expect(try pair.copy.heldVersions.count == count)
     }
