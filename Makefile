@@ -257,7 +257,7 @@ FUZZ_FLAGS = --scratch-path .build/fuzz --product claviger-fuzz --sanitize=addre
 	-Xlinker --whole-archive -Xlinker $(FUZZ_RUNTIME) -Xlinker --no-whole-archive -Xlinker -lstdc++ -Xlinker -lm
 
 fuzz: deps ## try every decoder with bytes that nobody wrote for SECONDS each (DECODER=names for some)
-	SWIFT_DETERMINISTIC_HASHING=1 swift build -c release $(FUZZ_FLAGS)
+	SWIFT_DETERMINISTIC_HASHING=1 tools/swift-build .build/fuzz/release.yaml -c release $(FUZZ_FLAGS)
 	ASAN_OPTIONS=detect_leaks=0 .build/fuzz/release/claviger-fuzz check
 	ASAN_OPTIONS=detect_leaks=0 .build/fuzz/release/claviger-fuzz run --seconds $(SECONDS) $(DECODER)
 

@@ -85,7 +85,10 @@ struct SeededTree {
     /// Builds programs and tests; what the compiler says goes where our own output goes.
     func build() throws {
         MutantsCommand.progress("building the copy in \(path): the first time this takes a quarter of an hour")
-        let arguments = ["swift", "build", "-c", "release", "--build-tests", "--package-path", path]
+        let arguments = [
+            "tools/swift-build", "\(path)/.build/release.yaml", "-c", "release", "--build-tests", "--package-path",
+            path,
+        ]
         let log = "\(path)/build.log"
         let end = try ChildProcess.run(
             [ChildProcess.Order(program: "/usr/bin/env", arguments: arguments, log: log, limit: 7200)], atOnce: 1)
