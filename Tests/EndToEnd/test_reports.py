@@ -16,6 +16,27 @@ TAGS = {
     "b": '";=HYPERLINK("x"); -2;@SUM(A1)',
     "c": "</td><script>alert(1)</script> & --> claviger-report-signature-v1:00",
 }
+# The columns that version 0.2 wrote, for the tables that have rows in every federation.
+RELEASED_COLUMNS = {
+    "residency": {
+        "controls": "topic controls evidence findings",
+        "rule": "jurisdictions plaintextAt replicas survives version",
+        "holders": "node region cloud jurisdictions",
+        "epochKeys": "epoch state activated receivedIn notWipedAt",
+        "keys": "key created usedIn formerHolders backups imported exportable",
+        "policy": "setting value",
+    },
+    "keys": {"keys": "key id algorithm purpose state primary ageDays rotation lastUsed findings"},
+    "access": {
+        "roles": "role principal",
+        "statements": "statement effect principals actions keys when",
+        "keys": "key allowedBy forbiddenBy grantedTo",
+    },
+    "crypto-inventory": {
+        "algorithms": "algorithm purpose strength postQuantum keys versions oldestDays maxAge",
+        "wrappingKeys": "kind algorithm wraps keys oldestDays",
+    },
+}
 Reporter = Callable[..., str]
 
 
@@ -51,6 +72,14 @@ def test_csv_is_one_rectangle_with_the_rows_of_every_table(report: Reporter, kin
         for written, row in zip(csv_table(text, name), whole.get(name, []), strict=True):
             plain = {column: str(value) for column, value in row.items() if type(value) in (str, int)}
             assert plain.items() <= written.items()
+
+
+@pytest.mark.parametrize("kind", KINDS)
+def test_new_columns_stand_behind_the_released_ones(report: Reporter, kind: str) -> None:
+    whole = json.loads(report(kind, "json"))
+    for name, columns in RELEASED_COLUMNS[kind].items():
+        released = columns.split()
+        assert list(whole[name][0])[: len(released)] == released
 
 
 def test_tags_are_listed_and_stay_text(report: Reporter) -> None:

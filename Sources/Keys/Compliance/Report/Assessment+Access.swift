@@ -23,13 +23,13 @@ extension Assessment {
 
     private var statements: Report.Table {
         Report.Table(
-            "statements", ["statement", "effect", "principals", "actions", "keys", "secrets", "when"],
+            "statements", ["statement", "effect", "principals", "actions", "keys", "when", "secrets"],
             of: namedStatements
         ) { name, statement in
             [
                 .text(name), .text(statement.effect.rawValue), .list(statement.principals.map(\.text)),
                 .list(statement.actions.map(\.rawValue)), .list(statement.keyDemands),
-                .list(statement.secretDemands), .list(statement.conditions.map(\.demand)),
+                .list(statement.conditions.map(\.demand)), .list(statement.secretDemands),
             ]
         }
     }
