@@ -74,6 +74,7 @@ extension PartnerFacts {
             case .wiped, .keyExists: .lost
             case .diverged: .diverged
             case .leaseEnded: .leaseEnded
+            case .withheld where origin != nil: .withheld
             case .waiting, .unpublished, .superseded, .withheld:
                 if let origin {
                     origin.isLeaseOver(at: now) ? .leaseEnded : .notRenewed

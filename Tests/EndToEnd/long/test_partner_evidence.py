@@ -142,6 +142,16 @@ def test_the_console_shows_partners_publications_and_copies(site, start_console,
     assert "Rotate" not in browser.text(".page-header")
 
 
+def test_the_doctor_of_a_subscriber_fails_while_the_owner_withholds_its_copy(site):
+    add = f"partner add eu bank {site.partners.bank_file} --operated-under"
+    site.approved(f"{add} US")
+    site.await_subscription("kept", lambda row: row["state"] == "withheld")
+    failure = "partner shop: its rule no longer allows this placement, so the copies of 1 key serve no requests"
+    wait_for("the doctor fails", lambda: ("failure", failure) in findings(site.bank))
+    site.approved(f"{add} EU")
+    wait_for("the doctor is content", lambda: all(severity != "failure" for severity, _ in findings(site.bank)))
+
+
 def test_the_evidence_stays_open_for_a_silent_partner_and_outlives_its_removal(own_partners):
     site = PublicationSite(own_partners)
     site.share("lost")

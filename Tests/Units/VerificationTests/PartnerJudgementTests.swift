@@ -41,7 +41,7 @@ import Verification
         let failing = PartnerFacts.SubscriptionCondition.allCases.filter { condition in
             severities { $0.subscriptions[condition] = 1 } == [.failure]
         }
-        #expect(failing == [.leaseEnded, .diverged])
+        #expect(failing == [.leaseEnded, .withheld, .diverged])
         let ofOwner = PartnerFacts.PublicationCondition.allCases.flatMap { condition in
             severities { $0.publications[condition] = 1 }
         }

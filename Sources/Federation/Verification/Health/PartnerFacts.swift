@@ -23,7 +23,7 @@ package struct PartnerFacts: Sendable {
 
     /// What is the matter with a subscription to a key of the partner.
     package enum SubscriptionCondition: Sendable, CaseIterable {
-        case unanswered, leaseEnded, diverged, notRenewed, lost, endedByOwner
+        case unanswered, leaseEnded, withheld, diverged, notRenewed, lost, endedByOwner
     }
 
     package let name: String
@@ -159,6 +159,12 @@ extension Diagnosis {
             (
                 .failure, "the lease of \(keys) has ended, so the copies serve no requests",
                 "\(cause), and repair the link within seven days of the lease's end: then the copies are wiped"
+            )
+        case .withheld:
+            (
+                .failure, "its rule no longer allows this placement, so the copies of \(keys) serve no requests",
+                "ask the owner which jurisdictions it allows, and bring this placement and its 'servePlaintextAt' "
+                    + "within them; the copies are wiped seven days after their lease"
             )
         case .diverged:
             (
