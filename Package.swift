@@ -59,6 +59,7 @@ let package = Package(
         .systemLibrary(name: "CGFShare", providers: [.apt(["libgfshare-dev"])]),
         .systemLibrary(name: "CSQLite", providers: [.apt(["libsqlite3-dev"])]),
         .target(name: "CPlatform"),
+        .target(name: "CTLSChains", dependencies: [nioSSL]),
         .target(name: "CCrashDisk", dependencies: ["CRocksDB"]),
         .target(name: "CFuzzer"),
         .target(name: "CChaos"),
@@ -428,7 +429,7 @@ let package = Package(
         .executableTarget(
             name: "clavigerd",
             dependencies: [
-                "MetricsPort", "KMIP",
+                "MetricsPort", "KMIP", "CTLSChains",
                 "CPlatform", "Bytes", "Addressing", "Files", "UnaryGRPC", "Raft", "KeyModel", "Telemetry",
                 "ProgramSupport", "Wire", "KeyCrypto", "Audit", "Topology", "Identity", "Storage", "Peering",
                 "Cluster", "KeyReplication", "KeyOperations", "NodeEndpoints", "Enrollment", "Sealing", "SealControl",
@@ -632,7 +633,7 @@ let rooms: KeyValuePairs = [
     "Sources/Support": [
         "Addressing", "Bytes", "CPlatform", "CSQLite", "CYAML", "Files", "HTTPClient", "HTTPServer", "ObjectStorage",
         "ProgramSupport", "RequestSigning", "SQLite", "StrictJSON", "Telemetry", "TimeFormats", "Transport",
-        "UnaryGRPC", "YAMLGuard", "MetricsPort", "TTLV", "KMIPClient",
+        "UnaryGRPC", "YAMLGuard", "MetricsPort", "TTLV", "KMIPClient", "CTLSChains",
     ],
     "Sources/Federation": ["Authority", "Identity", "LocalDeployment", "Sovereignty", "Topology", "Verification"],
     "Sources/Consensus": ["CRocksDB", "Cluster", "Peering", "Raft", "Storage", "Wire"],

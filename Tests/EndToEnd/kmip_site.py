@@ -11,7 +11,7 @@ from pathlib import Path
 
 from cryptography import x509
 from cryptography.hazmat.primitives import hashes, serialization
-from cryptography.hazmat.primitives.asymmetric import ec, rsa
+from cryptography.hazmat.primitives.asymmetric import ec, padding, rsa
 
 from local_federation import ROOT, Federation, Result
 from local_federation.federation import TRUST_DOMAIN
@@ -53,8 +53,10 @@ def write_certificate(
     *,
     key: PrivateKey | None = None,
     extensions: Sequence[x509.ExtensionType] = (),
+    critical: Sequence[x509.ExtensionType] = (),
     days: tuple[float, float] = (-1, 90),
     issuer: Path | None = None,
+    rsa_padding: padding.PSS | None = None,
 ) -> Path:
     """Writes cert.pem and key.pem, self-signed as an appliance makes them unless `issuer` is such a folder."""
     key = key or ec.generate_private_key(ec.SECP256R1())
@@ -68,9 +70,12 @@ def write_certificate(
     builder = x509.CertificateBuilder(signer_name, subject, key.public_key(), x509.random_serial_number(), begin, end)
     for extension in extensions:
         builder = builder.add_extension(extension, critical=isinstance(extension, x509.BasicConstraints))
+    for extension in critical:
+        builder = builder.add_extension(extension, critical=True)
+    certificate = builder.sign(signer, hashes.SHA256(), rsa_padding=rsa_padding)
     pem = serialization.Encoding.PEM
     folder.mkdir(parents=True, exist_ok=True)
-    (folder / "cert.pem").write_bytes(builder.sign(signer, hashes.SHA256()).public_bytes(pem))
+    (folder / "cert.pem").write_bytes(certificate.public_bytes(pem))
     (folder / "key.pem").write_bytes(
         key.private_bytes(pem, serialization.PrivateFormat.PKCS8, serialization.NoEncryption())
     )

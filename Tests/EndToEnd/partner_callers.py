@@ -26,6 +26,14 @@ def der(folder: Path) -> bytes:
     return x509.load_pem_x509_certificate((folder / "cert.pem").read_bytes()).public_bytes(Encoding.DER)
 
 
+def as_issuer(authority: Path, folder: Path) -> Path:
+    """Fills a folder from one of `claviger ca init`, so that `write_certificate` can issue with it."""
+    folder.mkdir(parents=True, exist_ok=True)
+    (folder / "cert.pem").write_bytes((authority / "ca.pem").read_bytes())
+    (folder / "key.pem").write_bytes((authority / "ca-key.pem").read_bytes())
+    return folder
+
+
 class Supplier:
     """A trust domain that calls `federation`. Its `authority` is a folder with cert.pem and key.pem."""
 

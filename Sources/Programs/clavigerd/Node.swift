@@ -103,7 +103,7 @@ final class Node: Sendable {
         handlers.append(
             Self.federationHandler(
                 settings, federation: federation, runner: runner, certificateEnd: certificateEnd, reporter: reporter))
-        partners = PartnerAdmission(trustDomain: expected.trustDomain, core: core, certificates: admission)
+        partners = PartnerAdmission(trustDomain: expected.trustDomain, core: core)
         let api = Self.api(settings, under: silence, admitting: partners)
         server = UnaryServer(
             services: Self.services(handlers, crypto: keys.crypto, core: core, runner: runner, reporter: reporter),

@@ -9,7 +9,7 @@ package import Transport
 
 /// Lets the callers of partners complete a handshake at the API port, and ends their connections when no placement of
 /// this node knows their authority any more. It gives no rights: each call is checked against its own placement.
-package final class PartnerAdmission: ChainVerifier {
+package final class PartnerAdmission: Sendable {
     /// A partner of one placement.
     private struct Known {
         let partner: Partner
@@ -26,30 +26,41 @@ package final class PartnerAdmission: ChainVerifier {
 
     private let trustDomain: String
     private let placements: PlacementTable
-    private let certificates: CertificateAdmission
     private let wallClock: @Sendable () -> Int64
     /// Saves parsing the same certificates for each handshake.
     private let parsed = Mutex<[PlacementName: (generations: [UInt64], partners: [Known])]>([:])
     private let connections = Mutex(Connections())
 
     /// - Parameter trustDomain: this federation's own, for which no partner's authority is ever asked.
-    package init(trustDomain: String, core: NodeCore, certificates: CertificateAdmission) {
+    package init(trustDomain: String, core: NodeCore) {
         self.trustDomain = trustDomain
-        self.certificates = certificates
         placements = core.placements
         wallClock = core.wallClock
     }
 
     package var isInUse: Bool { placements.all.contains { $0.view.resourceCount(of: .partner) > 0 } }
 
-    package func verify(_ leaf: [UInt8], named uri: String?, through intermediates: [[UInt8]]) async -> VerifiedChain? {
-        if let identity = uri.flatMap({ try? SPIFFEID($0) }), !identity.segments.isEmpty,
-            let voucher = await voucher(for: leaf, of: identity, through: intermediates)
-        {
-            return .foreign(voucher)
+    /// Asks only the authorities of the name's own trust domain, and those of each placement apart from the others.
+    package func voucher(for leaf: [UInt8], named uri: String, through intermediates: [[UInt8]]) async
+        -> ForeignVoucher?
+    {
+        guard let identity = try? SPIFFEID(uri), !identity.segments.isEmpty else { return nil }
+        var asked: Set<[UInt8]> = []
+        var keys: Set<String> = []
+        var jurisdictions: Set<String> = []
+        for known in known() where known.partner.trustDomain == identity.trustDomain {
+            guard asked.insert(known.partner.body).inserted,
+                let path = await known.bundle.path(ofClient: leaf, through: intermediates)
+            else { continue }
+            let region = known.partner.region(ofNode: identity.uri)
+            guard path.scope.problem(vouchingFor: identity.uri, jurisdictions: { _ in region?.jurisdictions }) == nil
+            else { continue }
+            keys.insert(path.key)
+            if let jurisdiction = path.scope.jurisdiction { jurisdictions.insert(jurisdiction) }
         }
-        let own = await certificates.inForce.bundle.authority(ofClient: leaf, through: intermediates)
-        return own == nil ? nil : .own
+        guard !keys.isEmpty, jurisdictions.count <= 1 else { return nil }
+        return ForeignVoucher(
+            trustDomain: identity.trustDomain, authorities: keys.sorted(), jurisdiction: jurisdictions.first)
     }
 
     package func admit(_ connection: SecuredConnection) throws(AdmissionRefusal) {
@@ -80,28 +91,6 @@ package final class PartnerAdmission: ChainVerifier {
     }
 
     // MARK: Steps
-
-    /// Asks only the authorities of the name's own trust domain, and those of each placement apart from the others.
-    private func voucher(for leaf: [UInt8], of identity: SPIFFEID, through intermediates: [[UInt8]]) async
-        -> ForeignVoucher?
-    {
-        var asked: Set<[UInt8]> = []
-        var keys: Set<String> = []
-        var jurisdictions: Set<String> = []
-        for known in known() where known.partner.trustDomain == identity.trustDomain {
-            guard asked.insert(known.partner.body).inserted,
-                let path = await known.bundle.path(ofClient: leaf, through: intermediates)
-            else { continue }
-            let region = known.partner.region(ofNode: identity.uri)
-            guard path.scope.problem(vouchingFor: identity.uri, jurisdictions: { _ in region?.jurisdictions }) == nil
-            else { continue }
-            keys.insert(path.key)
-            if let jurisdiction = path.scope.jurisdiction { jurisdictions.insert(jurisdiction) }
-        }
-        guard !keys.isEmpty, jurisdictions.count <= 1 else { return nil }
-        return ForeignVoucher(
-            trustDomain: identity.trustDomain, authorities: keys.sorted(), jurisdiction: jurisdictions.first)
-    }
 
     private func isVouchedFor(_ connection: SecuredConnection, by partners: [Known]) -> Bool {
         guard let voucher = connection.voucher else { return false }

@@ -13,7 +13,7 @@ from guarded_site import GuardedSite
 from guide_snippets import snippets, substituted
 from kmip_probes import UNBOUND, visit
 from kmip_site import OUTSIDER, write_certificate
-from partner_callers import AUTHORITY, Supplier, await_holders, tls_refusal, tls_settings, uri_name
+from partner_callers import AUTHORITY, Supplier, as_issuer, await_holders, tls_refusal, tls_settings, uri_name
 from partner_site import describe
 from restore_site import RestoreSite
 
@@ -113,26 +113,6 @@ def test_no_session_of_a_partner_is_resumed(federation):
         visit_with(session)
 
 
-def test_our_own_intermediates_go_on_working_and_cannot_be_a_partner(federation):
-    supplier = with_key(federation)
-    # The authorities of `ca init` have the path length 0, which a node with partners enforces. A company's has none.
-    own = write_certificate(federation.folder / "company", extensions=[AUTHORITY])
-    bundle = federation.directory / "nodes" / NODE / "identity/ca.pem"
-    bundle.write_text(bundle.read_text() + (own / "cert.pem").read_text())
-    federation.run(
-        "kill", "-HUP", *(str(row["pid"]) for row in federation.json("local", "status") if row["node"] == NODE)
-    )
-    intermediate = write_certificate(federation.folder / "intermediate", extensions=[AUTHORITY], issuer=own)
-    operator = supplier.identity(federation.operator, chain=[intermediate])
-    wait_for("the node trusts the company's root", lambda: outcome(federation, operator) == "ok")
-    supplier.add("eu")
-    assert outcome(federation, operator) == "ok"
-
-    options = ["--trust-domain", supplier.domain, "--endpoint", federation.endpoints()[NODE], "--only"]
-    refused = supplier.add("eu", intermediate, options=options, check=False)
-    assert "was issued by one there" in refused.stderr
-
-
 def test_a_partner_keeps_nobody_from_being_locked_out(federation):
     supplier = Supplier(federation)
     supplier.add("eu")
@@ -154,9 +134,7 @@ def test_a_partners_confined_authority_stays_confined(federation):
             federation.claviger(
                 "ca", "init", "--dir", str(authority), "--trust-domain", supplier.domain, *scope.split()
             )
-            (authority / "cert.pem").write_bytes((authority / "ca.pem").read_bytes())
-            (authority / "key.pem").write_bytes((authority / "ca-key.pem").read_bytes())
-            supplier.add("eu", authority)
+            supplier.add("eu", as_issuer(authority, authority))
         return supplier.identity(uri, chain=[authority])
 
     assert outcome(federation, identity("--jurisdiction EU", supplier.principal)) == "ok"

@@ -14,13 +14,13 @@ package struct ForeignVoucher: Hashable, Sendable {
 }
 
 /// Who stands behind a verified certificate.
-package enum VerifiedChain: Hashable, Sendable {
+enum VerifiedChain: Hashable, Sendable {
     /// An authority of the server's own credentials.
     case own
     case foreign(ForeignVoucher)
 }
 
-/// Verifies callers in place of the TLS library, at a port that also serves other trust domains.
+/// Verifies callers at a port that also serves other trust domains.
 ///
 /// The library has one list of authorities for all names, and does not tell which of them stands behind a chain. A
 /// foreign authority in that list could therefore issue our own names through an intermediate.
@@ -28,8 +28,16 @@ package protocol ChainVerifier: Sendable {
     /// False while no other trust domain is known. The TLS library then verifies callers. Runs on an event loop.
     var isInUse: Bool { get }
 
-    /// Nil unless an authority that counts for the URI vouches for the certificate now. Certificates are in DER.
-    func verify(_ leaf: [UInt8], named uri: String?, through intermediates: [[UInt8]]) async -> VerifiedChain?
+    /// The TLS library's own verdict on a caller's chain. A second verifier differs from it in many details, and would
+    /// lock out callers that were admitted before the first other trust domain was known. Runs on an event loop.
+    ///
+    /// - Parameters:
+    ///   - chain: all certificates that the caller has sent, in DER without gaps.
+    ///   - anchors: the authorities of the server's credentials, each followed by its trust settings.
+    func libraryTrusts(_ chain: [UInt8], under anchors: [UInt8]) -> Bool
+
+    /// Nil unless an authority of the URI's trust domain vouches for the certificate now. Certificates are in DER.
+    func voucher(for leaf: [UInt8], named uri: String, through intermediates: [[UInt8]]) async -> ForeignVoucher?
 
     /// Checks a connection with a `voucher` again after its handshake, before the credentials' own admission does.
     func admit(_ connection: SecuredConnection) throws(AdmissionRefusal)

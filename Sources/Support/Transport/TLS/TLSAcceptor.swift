@@ -92,23 +92,30 @@ package final class TLSAcceptor: Sendable {
     private func handler(
         showing credentials: TLSCredentials, asking verifier: any ChainVerifier,
         into verified: NIOLoopBoundBox<VerifiedChain?>
-    ) throws(TransportError) -> NIOSSLServerHandler {
+    ) throws -> NIOSSLServerHandler {
+        let anchors = try credentials.trustRoots.flatMap(TrustAnchor.bytes)
         var credentials = credentials
         credentials.trustRoots = []
         return NIOSSLServerHandler(
             context: try credentials.serverContext(protocols: [applicationProtocol.name]),
             customVerificationCallback: { chain, verdict in
-                guard let first = chain.first, let leaf = try? first.toDERBytes() else {
+                guard let first = chain.first, let encoded = try? chain.map({ try $0.toDERBytes() }) else {
                     return verdict.succeed(.failed)
                 }
-                let uri = PeerCertificate.uri(of: first)
+                // Our own authorities are asked first, so that no other trust domain changes what their callers are.
+                if verifier.libraryTrusts(encoded.flatMap { $0 }, under: anchors) {
+                    verified.value = .own
+                    return verdict.succeed(.certificateVerified)
+                }
+                guard let uri = PeerCertificate.uri(of: first) else { return verdict.succeed(.failed) }
                 let intermediates = PeerCertificate.intermediates(of: chain)
                 let search = verdict.futureResult.eventLoop.makeFutureWithTask {
-                    await verifier.verify(leaf, named: uri, through: intermediates)
+                    await verifier.voucher(for: encoded[0], named: uri, through: intermediates)
                 }
                 search.whenComplete { result in
-                    if case .success(let found) = result { verified.value = found }
-                    verdict.succeed(verified.value == nil ? .failed : .certificateVerified)
+                    guard case .success(let voucher?) = result else { return verdict.succeed(.failed) }
+                    verified.value = .foreign(voucher)
+                    verdict.succeed(.certificateVerified)
                 }
             })
     }

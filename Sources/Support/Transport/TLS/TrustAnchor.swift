@@ -13,9 +13,12 @@ enum TrustAnchor {
         + [0x06, 0x08, 0x2B, 0x06, 0x01, 0x05, 0x05, 0x07, 0x03, 0x01]
         + [0x06, 0x08, 0x2B, 0x06, 0x01, 0x05, 0x05, 0x07, 0x03, 0x02]
 
+    /// The certificate in DER, followed by its trust settings.
+    static func bytes(of certificate: NIOSSLCertificate) throws -> [UInt8] { try certificate.toDERBytes() + uses }
+
     static func make(_ certificate: NIOSSLCertificate) throws -> NIOSSLCertificate {
-        let bytes = Data(try certificate.toDERBytes() + uses)
-        let text = bytes.base64EncodedString(options: [.lineLength64Characters, .endLineWithLineFeed])
+        let data = Data(try bytes(of: certificate))
+        let text = data.base64EncodedString(options: [.lineLength64Characters, .endLineWithLineFeed])
             .split(separator: "\n").joined(separator: "\n")
         let pem = "-----BEGIN TRUSTED CERTIFICATE-----\n\(text)\n-----END TRUSTED CERTIFICATE-----\n"
         return try NIOSSLCertificate.fromPEMBytes(Array(pem.utf8)).first ?? certificate
