@@ -71,6 +71,10 @@ struct KeyClientTests {
             let plaintexts = try opened.prefix(2).map { try $0.get() }
             #expect(plaintexts == [[0], [1]])
             #expect(throws: ClientError(.ciphertextRejected, "")) { _ = try opened[2].get() }
+            // A name could be that of a copy, but the ciphertexts' placement decides where there is none.
+            let misnamed = try await keys.decryptBatch(sealed.map { BatchItem($0) }, key: "nowhere/acme/orders")
+            #expect(misnamed.count == sealed.count)
+            for result in misnamed { #expect(throws: ClientError(.ciphertextRejected, "")) { _ = try result.get() } }
             await keys.close()
         }
     }

@@ -19,8 +19,8 @@ extension CryptoCommands {
 
         @Option(
             help: ArgumentHelp(
-                "The key that the ciphertext must belong to. A ciphertext of another key is refused.", valueName: "name"
-            ))
+                "The key that the ciphertext must belong to. A ciphertext of another key is refused. For a partner's "
+                    + "ciphertext, name the copy of its key.", valueName: "name"))
         var from: String?
 
         func run() async throws {

@@ -28,7 +28,7 @@ extension FailoverClient {
             mayHedge: false, timeout: timeout, asksOnce: true)
     }
 
-    /// Decrypts at a holder of the placement of `key`, or else of `placement`, or else of the ciphertext.
+    /// Decrypts at a holder of the ciphertext's placement, or with the copy that `key` or `placement` leads to.
     package func decrypt(
         ciphertext: [UInt8], context: [String: String] = [:], key: String = "", placement: String = "",
         allowCompromised: Bool = false, token: [UInt8] = [],
@@ -41,8 +41,10 @@ extension FailoverClient {
         request.placement = placement
         request.allowCompromised = allowCompromised
         request.consistencyToken = Data(token)
-        let route = try route(toDecrypt: request)
-        return try await send(KeyMethod.decrypt, request, route: route, mayHedge: true, timeout: timeout)
+        return try await follow(DecryptionRoute(request), timeout: timeout) {
+            placement, timeout async throws(ClientError) -> Claviger_V1_DecryptResponse in
+            try await send(KeyMethod.decrypt, request, toKey: placement + "/", isWrite: false, timeout: timeout)
+        }
     }
 
     /// Encrypts many plaintexts under keys of one placement. Each item has its own status.
@@ -67,16 +69,20 @@ extension FailoverClient {
         _ items: [Claviger_V1_DecryptRequest], token: [UInt8] = [], timeout: TimeAmount? = nil
     ) async throws(ClientError) -> [Claviger_V1_DecryptBatchResponse.Item] {
         guard let first = items.first else { return [] }
-        let route = try route(toDecrypt: first)
-        for item in items where try self.route(toDecrypt: item) != route {
-            throw ClientError(.invalidRequest, "all ciphertexts of a batch must belong to one placement")
-        }
+        var route = try DecryptionRoute(first)
+        for item in items.dropFirst() { try route.include(item) }
         var request = Claviger_V1_DecryptBatchRequest()
         request.items = items
         request.consistencyToken = Data(token)
-        let answer: Claviger_V1_DecryptBatchResponse = try await send(
-            KeyMethod.decryptBatch, request, route: route, mayHedge: true, timeout: timeout)
+        let answer = try await follow(route, timeout: timeout, refusal: Self.refusalOfAll(in:)) {
+            placement, timeout async throws(ClientError) -> Claviger_V1_DecryptBatchResponse in
+            try await send(KeyMethod.decryptBatch, request, toKey: placement + "/", isWrite: false, timeout: timeout)
+        }
         return answer.items
+    }
+
+    private static func refusalOfAll(in answer: Claviger_V1_DecryptBatchResponse) -> ClientError? {
+        answer.items.allSatisfy(\.hasStatus) ? answer.items.first.map { ClientError($0.status) } : nil
     }
 
     /// A context as it travels, in one order.

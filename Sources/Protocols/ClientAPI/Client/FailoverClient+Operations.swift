@@ -176,13 +176,13 @@ extension FailoverClient {
         request.source.context = Self.entries(context)
         request.source.key = source
         request.source.allowCompromised = key.allowCompromised
-        var route = try route(toKey: key.name, isWrite: false)
-        if case .holders(let old, _) = try self.route(toDecrypt: request.source), case .holders(let new, _) = route,
-            old != new
-        {
-            route = .commonHolders(old, new)
+        let target = try route(toKey: key.name, isWrite: false)
+        return try await follow(DecryptionRoute(request.source), timeout: timeout) {
+            old, timeout async throws(ClientError) -> Claviger_V1_OutputResponse in
+            var route = target
+            if case .holders(let new, _) = target, old != new { route = .commonHolders(old, new) }
+            return try await send(CryptoMethod.reEncrypt.path, request, route: route, mayHedge: true, timeout: timeout)
         }
-        return try await send(CryptoMethod.reEncrypt.path, request, route: route, mayHedge: true, timeout: timeout)
     }
 
     /// Makes a key of wrapped material.

@@ -1,4 +1,3 @@
-import FoundationEssentials
 package import NIOCore
 import NIOPosix
 import SwiftProtobuf
@@ -142,15 +141,6 @@ package final class FailoverClient: Sendable {
             throw ClientError(.invalidRequest, "a key's name must have the form placement/tenant/key")
         }
         return .holders(placement: placement, isWrite: isWrite)
-    }
-
-    /// The placement that the request names comes first, because the ciphertexts of a copy name its owner's.
-    func route(toDecrypt request: Claviger_V1_DecryptRequest) throws(ClientError) -> CallRoute {
-        guard let own = CiphertextRoute.placement(ofCiphertext: request.ciphertext) else {
-            throw ClientError(.ciphertextRejected, "this is not a ciphertext of this service")
-        }
-        let named = request.key.isEmpty ? request.placement + "/" : request.key
-        return .holders(placement: CiphertextRoute.placement(ofKey: named) ?? own, isWrite: false)
     }
 
     /// 16 random bytes: all attempts of one write carry the same, so that they have one outcome.

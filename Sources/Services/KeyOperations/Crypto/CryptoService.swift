@@ -115,7 +115,7 @@ package struct CryptoService: Sendable {
     }
 
     /// The ciphertexts of a copy name its owner's placement, so the request has to name the copy's. Nil if it names no
-    /// other placement of this federation, or if the key is where the ciphertext says.
+    /// other placement that can have a copy, or if the key is where the ciphertext says.
     private func placementOfCopy(_ id: KeyID, namedBy request: DecryptRequest, insteadOf own: PlacementName)
         -> PlacementName?
     {
@@ -125,7 +125,7 @@ package struct CryptoService: Sendable {
             let named = try? PlacementName(String(decoding: first, as: UTF8.self)),
             core.placements[own]?.view.key(id) == nil
         else { return nil }
-        let directory = core.directory.state
-        return directory.cluster == nil || directory.placement(named) != nil ? named : nil
+        // `expectedKey` is older than copies. Without partners it only refuses, and leads to no other placement.
+        return request.placement == named.rawValue || core.mayHaveCopies(in: named) ? named : nil
     }
 }

@@ -51,6 +51,14 @@ extension NodeCore {
                 + (name.map { "placement \($0) at this node" } ?? "the federation as a whole"))
     }
 
+    /// Whether this node serves copies of partners' keys in a placement, or cannot tell that now. A partner is enough,
+    /// because this replica may not have applied a new subscription yet.
+    package func mayHaveCopies(in name: PlacementName) -> Bool {
+        guard let runtime = placements[name] else { return isArrivingAtOrLeaving(name) }
+        return runtime.view.resourceCount(of: .partner) > 0 || runtime.view.resourceCount(of: .subscription) > 0
+            || runtime.age(now: monotonicNow()) == nil
+    }
+
     /// A client may know this node as a holder, and must then go on to the other holders.
     private func isArrivingAtOrLeaving(_ name: PlacementName) -> Bool {
         directory.state.groups(of: name).contains {
