@@ -8,6 +8,7 @@ from typing import Any
 
 import pytest
 from aws_site import AWSSite
+from etcd_files import NAMESPACE, kms_v2, snapshot
 from grpc_calls import Connection, search
 from health_probes import probe
 from partner_site import BANK_NODES, SHOP_NODES
@@ -37,6 +38,7 @@ def test_a_copy_serves_at_every_protocol_and_its_owner_opens_what_it_encrypts(si
     assert "ciphertextRejected" in refusal(site.bank, f"decrypt {site.copy('own')}", stdin=ciphertext)
     moved = site.subscriber(f"reencrypt {site.copy('own')} --from {copy}", stdin=ciphertext).stdout
     assert site.opens("own", moved)
+    assert "there is no key" in refusal(site.bank, f"reencrypt {site.copy('none')} --from {copy}", stdin=ciphertext)
 
     http = AWSSite(site.bank)
     url = http.url(BANK_NODES[0])
@@ -71,14 +73,62 @@ def test_a_copy_of_a_key_pair_has_the_same_key(site, algorithm):
     assert site.subscriber(f"sign {site.copy(algorithm)}", stdin=SECRET).stdout
 
 
-def test_rotation_disabling_revocation_and_destruction_reach_the_partner(site):
+def test_a_disabling_stops_the_partner_with_the_next_pull(site):
+    """Chaos scenarios measure how long that takes."""
+    ciphertext = site.share("stopped")
+    assert site.opens("stopped", ciphertext)
+
+    site.owner(f"key disable {site.key('stopped')}")
+
+    # A pull may be on its way, but the one after it has begun later than the disabling.
+    ended = successful_pulls(site)
+    wait_for("two more pulls have ended", lambda: successful_pulls(site) >= ended + 2)
+    row = site.subscriptions()["stopped"]
+    assert (row["state"], row["disabledByOwner"], row["versions"]) == ("live", True, [1])
+    site.await_refusal("stopped", ciphertext, "keyUnavailable")
+    assert "disabled" in refusal(site.bank, f"encrypt {site.copy('stopped')}", stdin=SECRET)
+    assert "ask that partner" in refusal(site.bank, f"key enable {site.copy('stopped')}")
+
+    site.owner(f"key enable {site.key('stopped')}")
+    assert site.opens("stopped", ciphertext)
+
+
+def successful_pulls(site: PublicationSite) -> float:
+    metrics = "".join(probe(site.bank, node, "/metrics")[1] for node in BANK_NODES)
+    return total(metrics, "claviger_pulls_total", 'result="ok"')
+
+
+def test_an_inspection_finds_the_copy_and_its_record_protects_it(site):
+    seed = site.share("cluster")
+    copy = site.copy("cluster")
+    version = len(b"CLVG\1\1\0\2eu") + 16
+    undelivered = seed[:version] + (2).to_bytes(4) + seed[version + 4 :]
+
+    def inspect(seeds: list[bytes], *options: str) -> Any:
+        objects = [(f"/registry/secrets/a/{number}", kms_v2(one)) for number, one in enumerate(seeds)]
+        (site.bank.folder / "etcd.db").write_bytes(snapshot([NAMESPACE, *objects]))
+        return site.bank.json("kubernetes", "inspect", "--snapshot", "etcd.db", *options)
+
+    (warning,) = inspect([seed, undelivered])["warnings"]
+    assert f"version 2 of {copy} need a version that the copy does not have" in warning
+    report = inspect([seed], "--record", "restored")
+    (row,) = (row for row in report["counts"] if row["resource"] == "secrets")
+    assert (row["placement"], row["key"], row["copies"], report["warnings"]) == ("eu", copy, [copy], [])
+    assert report["notes"] == [f"{copy} is a copy of {site.key('cluster')} from the partner shop."]
+
+    said = refusal(site.bank, f"subscription remove {copy} --even-if-used")
+    assert "is needed by the Kubernetes cluster restored" in said and "--override-cluster" not in said
+    site.bank.claviger("kubernetes", "forget", "restored")
+    site.bank.claviger("subscription", "remove", copy, "--even-if-used")
+
+
+def test_rotation_revocation_and_destruction_reach_the_partner(site):
     """One test has them all, so that they share their waits for pulls."""
-    names = ("rotated", "disabled", "revoked", "destroyed", "paused")
+    names = ("rotated", "revoked", "destroyed", "paused")
     sealed = {name: site.share(name) for name in names}
     assert all(site.opens(name, sealed[name]) for name in names)
     site.bank.claviger("key", "disable", site.copy("paused"))
 
-    site.owner(f"key disable {site.key('disabled')}")
     revocation = site.shop.json("publication", "revoke", site.key("revoked"), "--partner", "bank")
     site.owner(f"key rotate {site.key('paused')} --without-partners")
     site.owner(f"key rotate {site.key('rotated')}")
@@ -87,8 +137,6 @@ def test_rotation_disabling_revocation_and_destruction_reach_the_partner(site):
     # The owner has encrypted with nothing that the partner lacks, so no retry is needed.
     assert site.publication("rotated")["confirmedVersions"] == [1, 2]
     assert site.bank.claviger("decrypt", site.copy("rotated"), stdin=site.seal("rotated")).stdout == SECRET
-    site.await_refusal("disabled", sealed["disabled"], "disabled")
-    assert "ask that partner" in refusal(site.bank, f"key enable {site.copy('disabled')}")
     paused = site.await_subscription("paused", lambda row: row["versions"] == [1, 2])
     assert (paused["disabledHere"], paused["disabledByOwner"]) == (True, False)
     site.await_refusal("paused", sealed["paused"], "disabled")
@@ -103,10 +151,8 @@ def test_rotation_disabling_revocation_and_destruction_reach_the_partner(site):
     assert "--even-if-used" in refusal(site.shop, f"key schedule-destroy {site.key('destroyed')}")
     site.owner(f"key schedule-destroy {site.key('destroyed')} --even-if-used")
     site.approved(f"key destroy {site.key('destroyed')} --even-if-used")
-    site.owner(f"key enable {site.key('disabled')}")
     site.subscriber(f"subscription remove {site.copy('rotated')} --even-if-used")
 
-    assert site.opens("disabled", sealed["disabled"])
     site.await_refusal("destroyed", sealed["destroyed"], "destroyed")
     for name, versions in (("destroyed", [1]), ("revoked", [1]), ("rotated", [1, 2])):
         row = site.await_publication(name, lambda row: row["declaredWipes"] == row["deliveredVersions"])
@@ -133,7 +179,6 @@ def test_a_subscription_waits_for_its_publication_and_both_sides_keep_records(si
     owner_metrics = "".join(probe(site.shop, node, "/metrics")[1] for node in SHOP_NODES)
     subscriber_metrics = "".join(probe(site.bank, node, "/metrics")[1] for node in BANK_NODES)
     assert total(owner_metrics, "claviger_versions_delivered_total") >= 1
-    assert total(subscriber_metrics, "claviger_pulls_total", 'result="ok"') >= 1
     assert total(subscriber_metrics, "claviger_subscriptions", 'state="live"') >= 1
     assert site.tenant not in owner_metrics + subscriber_metrics
     # A node can die after it has sent its answer.

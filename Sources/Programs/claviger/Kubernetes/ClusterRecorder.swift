@@ -171,7 +171,9 @@ struct ClusterRecorder {
         }
     }
 
-    private static let foreignAdvice = "The objects may belong to another federation: check --endpoint"
+    private static let foreignAdvice =
+        "The objects may belong to another federation: check --endpoint. Finding the copy of a partner's key requires "
+        + "the right listKeys"
 
     private func request(_ counts: [Count], for target: Target, began: Int64) -> Claviger_V1_RecordClusterRequest {
         var request = Claviger_V1_RecordClusterRequest()

@@ -21,6 +21,8 @@ struct InspectionReport: Encodable {
         let relevant: Bool
         /// The first objects that Claviger does not encrypt, if the resource is relevant.
         let names: [String]
+        /// If the key is a partner's: the names of this federation's copies.
+        var copies: [String] = []
     }
 
     let sources: [InspectedSource]
@@ -77,16 +79,20 @@ struct InspectionReport: Encodable {
             + "server's --etcd-prefix, and add the etcd cluster of its --etcd-servers"
     }
 
+    /// Nothing in an object tells which of several copies the cluster uses, so it counts for each.
     var recordedCounts: [ClusterRecorder.Count] {
-        counts.compactMap { row in
-            guard let placement = row.placement, let keyID = row.keyID.flatMap(Hexadecimal.decode),
-                let version = row.version
-            else { return nil }
-            return ClusterRecorder.Count(
-                resource: row.resource, placement: placement, keyID: keyID, version: version,
-                objects: UInt64(row.objects))
+        counts.flatMap { row -> [ClusterRecorder.Count] in
+            guard let header = row.header else { return [] }
+            let holding = row.copies.isEmpty ? [header.placement] : row.copies.map(Self.placement(ofKey:))
+            return holding.map {
+                ClusterRecorder.Count(
+                    resource: row.resource, placement: $0, keyID: header.keyID, version: header.version,
+                    objects: UInt64(row.objects))
+            }
         }
     }
+
+    private static func placement(ofKey name: String) -> String { CiphertextRoute.placement(ofKey: name) ?? "" }
 
     /// Looks the keys up by their IDs, names them, and compares their versions with those that the objects were written
     /// with. The counts hold without that, so a failure is only noted.
@@ -97,8 +103,8 @@ struct InspectionReport: Encodable {
         var cause = "the federation does not list them for this identity"
         do {
             try await federation.use { client in
-                let clusterID = try await client.describeFederation().clusterID
-                let check = VersionCheck(found: inventory.pluginKeyIDs, clusterID: clusterID)
+                let described = try await client.describeFederation()
+                let check = VersionCheck(found: inventory.pluginKeyIDs, clusterID: described.clusterID)
                 for placement in placements {
                     do {
                         try await lookUpKeys(of: placement, for: check, by: client, until: deadline)
@@ -106,6 +112,8 @@ struct InspectionReport: Encodable {
                         cause = "\(error)"
                     }
                 }
+                guard counts.contains(where: \.lacksName) else { return }
+                takeNames(from: await KeyCopy.all(in: described.placements.map(\.name), by: client))
             }
         } catch {
             cause = "\(error)"
@@ -121,8 +129,10 @@ struct InspectionReport: Encodable {
         repeat {
             guard ContinuousClock.now < deadline else { throw CommandFailure("listing the keys outlasted --timeout") }
             let page = try await client.listKeys(prefix: "\(placement)/", pageSize: 1000, pageToken: token)
-            takeNames(from: page.keys, of: placement)
-            warnings += check.warnings(about: page.keys, of: placement)
+            // The owner's plugins have made other `key_id`s for the versions of a copy.
+            let own = page.keys.filter { !$0.hasOrigin }
+            takeNames(from: own, of: placement)
+            warnings += check.warnings(about: own, of: placement)
             token = page.nextPageToken
         } while !token.isEmpty && counts.contains { $0.placement == placement && $0.lacksName }
     }
@@ -133,6 +143,19 @@ struct InspectionReport: Encodable {
         let names = Dictionary(keys.map { (Hexadecimal.encode($0.id), $0.name) }) { first, _ in first }
         for index in counts.indices where counts[index].placement == placement && counts[index].lacksName {
             counts[index].key = counts[index].keyID.flatMap { names[$0] }
+        }
+    }
+
+    @inline(never)
+    private mutating func takeNames(from copies: [KeyCopy]) {
+        for index in counts.indices where counts[index].lacksName {
+            guard let header = counts[index].header else { continue }
+            let matches = copies.filter { $0.isKey(header.keyID, of: header.placement) }
+            counts[index].key = matches.first?.name
+            counts[index].copies = matches.map(\.name)
+            notes += matches.map(\.summary).filter { !notes.contains($0) }
+            let missing = matches.compactMap { $0.warning(aboutObjectsUnder: header.version) }
+            warnings += missing.filter { !warnings.contains($0) }
         }
     }
 
@@ -175,6 +198,12 @@ extension InspectionReport.Row {
             placement: protection.key?.placement, keyID: protection.key.map { Hexadecimal.encode($0.keyID) }, key: nil,
             version: protection.key?.version, objects: group.count, relevant: isRelevant,
             names: isRelevant && protection.provider != .claviger ? group.names : [])
+    }
+
+    /// What the ciphertexts say of their key. Nil for objects that Claviger does not encrypt.
+    fileprivate var header: (placement: String, keyID: [UInt8], version: UInt32)? {
+        guard let placement, let keyID = keyID.flatMap(Hexadecimal.decode), let version else { return nil }
+        return (placement, keyID, version)
     }
 
     fileprivate var lacksName: Bool { keyID != nil && key == nil }

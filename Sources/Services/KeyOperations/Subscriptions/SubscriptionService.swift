@@ -81,12 +81,20 @@ package struct SubscriptionService: Sendable {
                     .collect(copy.id, within: min(.seconds(2), context.remaining / 2))
                 guard silent.isEmpty else { throw KMSError.usageUnknown(atHolders: silent) }
             }
-            // Without the key's ID a redo leaves the record alone, and does not destroy a later copy with that ID.
-            let written = try await core.propose(
-                .unsubscribe(name, evenIfUsed: evenIfUsed, reportsWipe: reportsWipe), at: runtime,
-                idempotencyKey: idempotencyKey, call: &call)
-            if let copy { core.materials.forget(copy.id) }
-            return written.token
+            do throws(KMSError) {
+                // Without the key's ID a redo leaves the record alone, and does not destroy a later copy with that ID.
+                let written = try await core.propose(
+                    .unsubscribe(name, evenIfUsed: evenIfUsed, reportsWipe: reportsWipe), at: runtime,
+                    idempotencyKey: idempotencyKey, call: &call)
+                if let copy { core.materials.forget(copy.id) }
+                return written.token
+            } catch {
+                // With its reason, this refusal would advise an override, and a removal has none.
+                guard case .refused(let refusal)? = error.reason, refusal.reason == .versionNeededByCluster else {
+                    throw error
+                }
+                throw KMSError(error.code, error.message)
+            }
         }
     }
 
