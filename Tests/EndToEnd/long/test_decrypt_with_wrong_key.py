@@ -13,8 +13,11 @@ ELSEWHERE = "us/acme/orders"
 WRONG_KEYS = ("eu/acme/other", ELSEWHERE, "nowhere/acme/orders")
 
 
-def test_the_placement_of_the_ciphertext_decides_whichever_key_is_named(start_federation):
-    federation = start_federation(ROOT / "topology/local.yaml")
+def test_the_placement_of_the_ciphertext_decides_whichever_key_is_named(start_federation, tmp_path):
+    # Without HTTP ports, the programs of 0.2 can run this test too.
+    topology = tmp_path / "local.yaml"
+    topology.write_text(re.sub(r", httpPort: \d+", "", (ROOT / "topology/local.yaml").read_text(encoding="utf-8")))
+    federation = start_federation(topology)
     for placement in ("eu", "us"):
         federation.allow(placement=placement, tenant="acme", actions=["use", "manage", "read"])
     for key in (KEY, "eu/acme/other", "eu/acme/disabled", ELSEWHERE):
@@ -37,11 +40,11 @@ def test_the_placement_of_the_ciphertext_decides_whichever_key_is_named(start_fe
         return call(node, "Decrypt", {"key": key, "ciphertext": ciphertext}).outcome
 
     for node in ("eu-west", "eu-central", "eu-north"):
-        wait_for("the holder has the change", lambda node=node: outcome(node, "", disabled) == "keyUnavailable")
+        wait_for("the holder has the change", lambda node=node: outcome(node, "", disabled) == "invalidKeyState")
 
     for key in WRONG_KEYS:
         assert refusal(f"decrypt {key}", sound) == "ciphertextRejected", key
-        assert refusal(f"decrypt {key}", disabled) == "keyUnavailable", key
+        assert refusal(f"decrypt {key}", disabled) == "invalidKeyState", key
         assert refusal(f"decrypt {key}", foreign) == "invalidRequest", key
         assert refusal(f"reencrypt eu/acme/other --from {key}", sound) == "ciphertextRejected", key
         assert outcome("eu-west", key, sound) == "ciphertextRejected", key

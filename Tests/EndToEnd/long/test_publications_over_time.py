@@ -85,7 +85,7 @@ def test_a_disabling_stops_the_partner_with_the_next_pull(site):
     wait_for("two more pulls have ended", lambda: successful_pulls(site) >= ended + 2)
     row = site.subscriptions()["stopped"]
     assert (row["state"], row["disabledByOwner"], row["versions"]) == ("live", True, [1])
-    site.await_refusal("stopped", ciphertext, "keyUnavailable")
+    site.await_refusal("stopped", ciphertext, "disabled")
     assert "disabled" in refusal(site.bank, f"encrypt {site.copy('stopped')}", stdin=SECRET)
     assert "ask that partner" in refusal(site.bank, f"key enable {site.copy('stopped')}")
 
