@@ -14,6 +14,7 @@ import pytest
 
 from local_federation import Federation, Ports, Programs, Result, wait_for
 from local_federation.commands import run_command
+from local_federation.ports import listens
 
 NODE = "spiffe://keys.example/region/eu/node/eu-1"
 
@@ -43,11 +44,6 @@ class Desk:
 @pytest.fixture
 def desk(programs, tmp_path) -> Desk:
     return Desk(programs, tmp_path)
-
-
-def listens(port: int) -> bool:
-    with socket.socket() as probe:
-        return probe.connect_ex(("127.0.0.1", port)) == 0
 
 
 def handshake(federation: Federation, endpoint: str, name: str) -> None:

@@ -1,7 +1,6 @@
 """`node join` as a pod runs it: before every start, whatever has become of the token."""
 
 import shutil
-import socket
 import subprocess
 from contextlib import closing
 from pathlib import Path
@@ -10,16 +9,12 @@ import pytest
 
 from local_federation import Ports, Programs, Result, wait_for
 from local_federation.commands import run_command
+from local_federation.ports import listens
 
 
 def claviger(programs: Programs, folder: Path, line: str, *, check: bool = True) -> Result:
     command = ["claviger", *line.split()]
     return run_command(command, folder=folder, environment=programs.environment(), stdin=b"", check=check)
-
-
-def listens(port: int) -> bool:
-    with socket.socket() as probe:
-        return probe.connect_ex(("127.0.0.1", port)) == 0
 
 
 @pytest.fixture(scope="module")

@@ -67,7 +67,8 @@ def test_both_sides_see_one_fingerprint_and_a_client_with_the_file_uses_a_key(pa
     assert "lacks the right encrypt" in bank.claviger(*encrypt_order, stdin=b"order", check=False).stderr
     shop.allow(placement="eu", tenant="supplied", actions=["use"], principal=principal)
     await_holders(shop, "eu")
-    sealed = bank.claviger(*encrypt_order, stdin=b"order").stdout
+    by_variable = ["env", f"CLAVIGER_TRUST={partners.shop_file}", "claviger", "encrypt", "eu/supplied/orders"]
+    sealed = bank.run(*by_variable, *as_partner[2:], stdin=b"order").stdout
     assert shop.claviger("decrypt", stdin=sealed).stdout == b"order"
 
     # The file takes the place of the client's own authorities, and does not join them.

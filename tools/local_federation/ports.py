@@ -6,6 +6,11 @@ import socket
 HOST = "127.0.0.1"
 
 
+def listens(port: int) -> bool:
+    with socket.socket() as probe:
+        return probe.connect_ex((HOST, port)) == 0
+
+
 class Ports:
     """Holds each port with a socket that is bound and does not listen.
 

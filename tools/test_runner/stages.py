@@ -58,6 +58,7 @@ LONG_SUITES = tuple(
 )
 # Other tests of these suites, or of the same releases, stay in `make test`.
 LONG_SUITES += (
+    r"IntegrationTests\.KeyClientTests/partner\(\)",
     r"IntegrationTests\.OperatingTests/released\(release:\)",
     r"IntegrationTests\.ReleasedProgramsTests/releasedNodes\(release:\)",
     r"IntegrationTests\.StoredFederationTests/secondRelease\(\)",

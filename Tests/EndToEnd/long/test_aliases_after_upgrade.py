@@ -32,7 +32,9 @@ def test_no_alias_reaches_a_node_of_the_former_release(programs: Programs) -> No
                 assert "finish the upgrade first" in site.refusal(f"policy put eu aliases {file} {node}")
         assert "finish the upgrade first" in site.refusal(f"secret get eu/acme/secret/db {upgraded}")
 
+        federation.claviger("ca", "init", "--dir", "bank", "--trust-domain", "bank.example")
         for line in [
+            "partner add eu bank bank/ca.pem",
             "credential create eu/acme shop",
             "credential create eu/acme shop --vault",
             "key set-description eu/acme/orders x",

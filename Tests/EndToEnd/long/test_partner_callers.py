@@ -8,6 +8,7 @@ from pathlib import Path
 
 import pytest
 from cryptography import x509
+from drills import running
 from grpc_calls import Connection, search
 from guarded_site import GuardedSite
 from guide_snippets import snippets, substituted
@@ -18,7 +19,7 @@ from partner_site import describe
 from restore_site import RestoreSite
 
 from local_federation import ROOT, Federation, Plugin, wait_for
-from local_federation.ports import HOST
+from local_federation.ports import HOST, listens
 from local_federation.topology import on_free_ports
 from local_federation.waiting import PATIENCE_SECONDS
 
@@ -143,7 +144,9 @@ def test_a_partners_confined_authority_stays_confined(federation):
     assert tls_refusal(identity("--callers-only", node), api_port(federation), "h2")
 
 
-def test_a_partner_gets_nothing_at_a_kmip_port_at_another_node_or_from_a_console(own_kmip_site, start_console):
+def test_a_partner_gets_nothing_at_a_kmip_port_at_another_node_at_a_signer_or_from_a_console(
+    own_kmip_site, start_console
+):
     federation = own_kmip_site.federation
     supplier = with_key(federation)
     supplier.add("eu")
@@ -154,6 +157,12 @@ def test_a_partner_gets_nothing_at_a_kmip_port_at_another_node_or_from_a_console
     for certificate in (identity, supplier.identity(ours.principal)):
         assert visit(own_kmip_site, certificate).startswith(UNBOUND)
     assert "UNKNOWN_CA" in tls_refusal(identity, api_port(federation, OUTSIDER), "h2")
+
+    port = federation.ports.reserve()
+    with running(federation, "ca", "serve", "--ca", str(federation.directory / "ca"), "--listen", f"{HOST}:{port}"):
+        wait_for("the signer listens", lambda: listens(port))
+        for certificate in (identity, supplier.identity(federation.operator)):
+            assert "UNKNOWN_CA" in tls_refusal(certificate, port, "h2")
 
     console = start_console(federation, "--identity", str(identity), "--trust", str(describe(federation, "eu")))
     assert console.call("approvals/history", placement="eu")["error"]["code"] == "permissionDenied"

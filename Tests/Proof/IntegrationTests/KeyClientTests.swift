@@ -79,6 +79,34 @@ struct KeyClientTests {
         }
     }
 
+    @Test("A program of a partner's trust domain uses a key with the owner's file")
+    func partner() async throws {
+        try await TestFederation.run(of: TestFederation.holders) { federation, _ in
+            let root = federation.federation.layout.root
+            let statement = "{id: till, effect: allow, principals: ['spiffe://bank.example/till'], actions: [use]}"
+            let script = """
+                set -e
+                cd \(root)
+                claviger ca init --dir bank --trust-domain bank.example
+                claviger ca issue --ca bank --uri spiffe://bank.example/till --out till
+                echo "statements: [\(statement)]" > bank.yaml
+                claviger policy put eu bank bank.yaml --dir .
+                claviger partner add eu bank bank/ca.pem --dir .
+                claviger partner describe eu --dir . > shop.partner
+                """
+            let ending = try await Shell.run(script)
+            try #require(ending.code == 0, "\(ending)")
+
+            let keys = try await KeyClient(trust: "\(root)/shop.partner", identity: "\(root)/till")
+            // The holder that answers need not have the partner yet.
+            try await eventually("the partner's program opens what it has encrypted") {
+                try await keys.decrypt(keys.encrypt([7], key: TestFederation.key)) == [7]
+            }
+            await #expect(throws: ClientError(.permissionDenied, "")) { _ = try await keys.listKeys("eu/acme/") }
+            await keys.close()
+        }
+    }
+
     @Test("What cannot work is refused before any call, with the cause")
     func refusals() async throws {
         for (endpoints, cause) in [
