@@ -15,8 +15,8 @@ struct PartnershipHistory {
         let length: Int64
         /// The true time at which the pull was sent.
         let sentAt: UInt64
-        /// Milliseconds by which the sender's date was wrong.
-        let senderJump: Int64
+        /// Milliseconds by which the sender's date was ahead.
+        let senderLead: Int64
         /// A sender that lags counts from an earlier tick, which only shortens its lease.
         let hadNewestCount: Bool
         /// A restore or a recovery of either side loses what was promised with the lease.
@@ -55,4 +55,5 @@ struct PartnershipHistory {
     /// When the subscriber's leader first saw an entry.
     var firstSeen: [Entry: UInt64] = [:]
     var tombstones: Set<Tombstone> = []
+    var skipped: SkippedDays?
 }

@@ -89,8 +89,13 @@ extension SimulatedPartnership {
             let identity = VersionIdentity(version, of: key)
             guard let material = history.material[identity], !history.forgotten.contains(identity),
                 version.delivery(to: subscriber.name)?.attestedBy.isEmpty != false,
-                view.receipt(for: version)?.goneFromStores != nil
+                let receipt = view.receipt(for: version)
             else { continue }
+            guard receipt.goneFromStores != nil else {
+                let isPastLease = receipt.partners.contains { $0.isUnusableByLease && !$0.isWiped }
+                if isPastLease, receipt.goneFromOwnStores != nil { note(.receiptOpenAfterLease) }
+                continue
+            }
             note(.partnerReceiptCompleted)
             for replica in wraps.holders.sorted() {
                 let store = subscriber.federation.epochKeys(of: replica, in: subscriber.group, wraps)
@@ -132,7 +137,7 @@ extension SimulatedPartnership {
     /// never ends the lease early.
     private func checkLease(_ lease: PartnershipHistory.Lease, of copy: Key, isServing: Bool, at node: SimulatedNode) {
         let passed = Int64((now - lease.sentAt) / SimulatedClock.millisecond)
-        let allowed = lease.length + lease.senderJump - node.clock.jump
+        let allowed = lease.length + lease.senderLead - node.clock.lead
         if passed > allowed { note(.copyOutOfLease) }
         require(
             !isServing || passed <= allowed, "I67",
@@ -140,8 +145,9 @@ extension SimulatedPartnership {
         guard copy.origin?.hasLapsed == true else { return }
         note(.leaseEndedByCount)
         guard lease.hadNewestCount else { return }
-        let fastest = subscriber.federation.machines.map(\.clock.rate).max() ?? 1000
-        require(now >= lease.end(atRate: fastest), "I67", "counted time has ended the lease of \(copy.name) early")
+        require(
+            mostCounted(since: lease.sentAt) >= lease.length, "I67",
+            "counted time has ended the lease of \(copy.name) early")
     }
 
     /// I65: the owner protects with no version that a holder with a live lease lacks, unless it need not wait.
@@ -170,9 +176,9 @@ extension SimulatedPartnership {
             if subscription.wipe?.isAcknowledged == true { note(.wipeAcknowledged) }
             let isRevoked = cause == .revoked && subscription.key.map(history.revoked.contains) == true
             if isRevoked { note(.copyRevoked) }
-            // Seven days never pass in a run.
+            if cause == .lapsed { checkSilence(before: subscription) }
             require(
-                isRevoked || cause == .removed || cause == .destroyed, "I69",
+                isRevoked || [.removed, .destroyed, .lapsed].contains(cause), "I69",
                 "\(subscription.name) was wiped as \(cause) without such a cause")
         }
         for copy in copies {
@@ -237,7 +243,7 @@ extension SimulatedPartnership {
         guard let copy, copy.versions.count == key.versions.count, copy.primary == key.primary, copy.floor == key.floor,
             copy.isEnabled == (key.isEnabled && !subscription.isDisabledHere)
         else { return "does not follow its owner" }
-        let date = Int64(SimulatedClock.longestJump) + Int64(now / SimulatedClock.millisecond)
+        let date = subscriber.federation.node(1).clock.date(now)
         let differing = key.versions.first { version in
             guard copy.version(version.number)?.state != .destroyed else { return false }
             let isServed = copy.isDeliverable(version.number, at: date)

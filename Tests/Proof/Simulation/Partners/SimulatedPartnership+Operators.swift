@@ -21,7 +21,7 @@ extension SimulatedPartnership {
     // MARK: The owner
 
     func operateOwner() {
-        guard let holder = owner.anyHolder() else { return }
+        guard !owner.federation.target.isUpgrading, let holder = owner.anyHolder() else { return }
         if let body = preparation(in: holder.view) {
             propose(body, as: "admin", at: holder, of: owner)
         } else if let body = isTroubled ? nextChange(at: holder) : nextRepair(in: holder.view) {
@@ -39,19 +39,18 @@ extension SimulatedPartnership {
         }
         // A date that has jumped can make a request look open that is not.
         if let waiting, random.draw(below: 4) > 0 {
+            owner.known?.wraps.approvals.requesters[waiting.id] = waiting.requester
             let vote = SymbolicVerifier().vote(on: waiting.id, approves: true, by: Self.approver.publicKey)
             return .access(.vote(request: waiting.id, vote))
         }
         let isAllowed = view.partner(named: subscriber.name)?.operatedUnder.contains(Self.forbiddenLaw) == false
-        let unpublished = sharedKeys(in: view).first { key in
-            key.publication(to: subscriber.name)?.state != .active && !key.versions.allSatisfy(\.state.isEnding)
-        }
+        let living = sharedKeys(in: view).filter { !$0.versions.allSatisfy(\.state.isEnding) }
+        let unpublished = living.first { $0.publication(to: subscriber.name)?.state != .active }
         var approvers = ApproverSet(cluster: SimulationPlan.cluster, group: owner.group.rawValue)
         guard view.approvers.isEmpty else {
-            guard isTroubled, isAllowed, let key = unpublished else { return .access(.setApprovers(approvers)) }
-            let length = Self.leaseMinutes[Int(key.id.low % 3)] * Milliseconds.minute
-            let terms = PublicationTerms(actions: [.encrypt, .decrypt], leaseLength: length)
-            return .publication(.publish(key.name, partner: subscriber.name, terms))
+            let next = unpublished ?? living.first { $0.publication(to: subscriber.name)?.terms != terms(of: $0) }
+            guard isTroubled, isAllowed, let next else { return .access(.setApprovers(approvers)) }
+            return .publication(.publish(next.name, partner: subscriber.name, terms(of: next)))
         }
         if !isAllowed, !isTroubled || view.partner(named: subscriber.name) == nil || strikes(oneIn: 5) {
             return adding(subscriber, operatedUnder: "EU", to: view)
@@ -62,6 +61,12 @@ extension SimulatedPartnership {
         approvers.members = [Self.approver]
         approvers.required = 1
         return .access(.setApprovers(approvers))
+    }
+
+    /// An approval is for one command, so the terms change only every few seconds.
+    private func terms(of key: Key) -> PublicationTerms {
+        let minutes = Self.leaseMinutes[Int((key.id.low &+ now / 5_000_000_000) % UInt64(Self.leaseMinutes.count))]
+        return PublicationTerms(actions: [.encrypt, .decrypt], leaseLength: minutes * Milliseconds.minute)
     }
 
     private func nextChange(at holder: SimulatedHolder) -> KeyCommand.Body? {

@@ -12,8 +12,8 @@ extension SimulatedPartnership {
         let request: PullRequest
         let sender: SimulatedHolder
         let sentAt: UInt64
-        /// Milliseconds by which the sender's date was wrong.
-        let senderJump: Int64
+        /// Milliseconds by which the sender's date was ahead.
+        let senderLead: Int64
         let hadNewestCount: Bool
     }
 
@@ -41,7 +41,7 @@ extension SimulatedPartnership {
                 require((try? request.check()) != nil, "I70", "the subscriber has made a malformed request")
                 for ticket in page {
                     let pull = Pull(
-                        ticket: ticket, request: request, sender: holder, sentAt: now, senderJump: node.clock.jump,
+                        ticket: ticket, request: request, sender: holder, sentAt: now, senderLead: node.clock.lead,
                         hadNewestCount: holder.view.lifecycle.elapsed == subscriber.view?.lifecycle.elapsed)
                     carry { [unowned self] in receive(pull) }
                 }
@@ -99,6 +99,7 @@ extension SimulatedPartnership {
         guard canAnswer(holder), let wrapper = owner.federation.wrapper(at: holder.node, owner.group) else { return }
         let response = responder.response(after: outcome, in: holder.view, now: holder.node.clock.date(now))
         require((try? response.answer.check()) != nil, "I70", "the owner has made a malformed answer")
+        if outcome?.key == nil, responder.delivery?.versions.isEmpty == false { note(.deliveryNotRecorded) }
         var material: [(version: VersionIdentity, key: SymbolicKey)] = []
         for version in response.versions {
             guard let key = response.key, let opened = try? wrapper.open(version, of: key) else { return }
@@ -132,9 +133,9 @@ extension SimulatedPartnership {
         let payload = propose(command, as: "puller", at: holder, of: subscriber) { _ in }
         guard reply.answer.grantsLease, let key = reply.answer.key else { return }
         history.proposedLeases[payload] = PartnershipHistory.Lease(
-            key: key.id, length: key.terms.leaseLength, sentAt: pull.sentAt, senderJump: pull.senderJump,
-            hadNewestCount: pull.hadNewestCount,
-            ownerHistory: reply.ownerHistory, subscriberHistory: subscriber.history)
+            key: key.id, length: key.terms.leaseLength, sentAt: pull.sentAt, senderLead: pull.senderLead,
+            hadNewestCount: pull.hadNewestCount, ownerHistory: reply.ownerHistory, subscriberHistory: subscriber.history
+        )
     }
 
     /// `next` is told the outcome, or nil where that is not known. Returns the entry's payload.

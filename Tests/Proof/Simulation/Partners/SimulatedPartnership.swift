@@ -74,6 +74,7 @@ final class SimulatedPartnership {
         repeatUntilRest(every: 50..<250) { $0.operateSubscriber() }
         repeatUntilRest(every: 40..<100) { $0.pull() }
         repeatUntilRest(every: 500..<3000) { $0.cutLink() }
+        if owner.federation.plan.skipsDays { repeatUntilRest(every: 1000..<4000) { $0.skipDays() } }
         repeatUntilRest(every: 50..<51) { $0.look() }
         while let next = running.min(by: { $0.nextEventAt < $1.nextEventAt }) {
             guard case .ended(let violation) = next.step() else { continue }
@@ -86,16 +87,20 @@ final class SimulatedPartnership {
     }
 
     /// Puts all faults off until the first copy exists. A publication takes so many entries that it seldom comes about
-    /// among them.
+    /// among them. An upgrade is no such fault, because the publication waits for it.
     private func keepCalm() {
         guard history.appliedLeases.isEmpty, now < Self.longestCalm else { return }
         let pause: UInt64 = 50_000_000
         for federation in [owner.federation, subscriber.federation] {
-            federation.quietUntil = max(federation.quietUntil, now + 2 * pause)
-            federation.troubleEnds += pause
+            if !federation.target.isUpgrading { federation.quietUntil = max(federation.quietUntil, now + 2 * pause) }
             federation.disaster.dueAt += pause
         }
+        prolongTrouble(by: pause)
         after(pause) { [unowned self] in keepCalm() }
+    }
+
+    func prolongTrouble(by time: UInt64) {
+        for side in [owner, subscriber] { side.federation.troubleEnds += time }
     }
 
     private func look() {
@@ -145,17 +150,34 @@ final class SimulatedPartnership {
 }
 
 extension SimulationPlan {
+    /// Whether days pass at the subscriber.
+    fileprivate var skipsDays: Bool { seed % 5 == 0 }
+
     /// The plans of both federations. A disaster strikes the owner, the subscriber, or both.
     fileprivate var partnerPlans: (owner: SimulationPlan, subscriber: SimulationPlan) {
         var owner = self
         owner.faults.subtract(.notWithPartners)
-        owner.olderPrograms = []
-        var subscriber = SimulationPlan(seed: seed ^ 1 << 62, faults: owner.faults)
+        // The operators of `approvals` work in the last placement, and would reject the requests for publications.
+        if placements.count == 1 { owner.faults.remove(.approvals) }
+        var subscriber = SimulationPlan(
+            seed: seed ^ 1 << 62, faults: owner.faults.subtracting([.approvals, .upgrades]))
         subscriber.placements = Array(subscriber.placements.prefix(1))
+        if let allowed = placements.first?.jurisdictions,
+            !subscriber.placements[0].jurisdictions.allSatisfy(allowed.contains)
+        {
+            // The owner withholds every key from a placement that serves plaintext in more places than its own.
+            subscriber.placements[0].jurisdictions = allowed
+            for place in subscriber.regions.indices { subscriber.regions[place].jurisdiction = allowed[0] }
+        }
         subscriber.clients = 0
         subscriber.trouble = owner.trouble
         subscriber.stores = stores
         subscriber.luck = luck
+        if skipsDays {
+            // The waiting periods of the subscriber's own keys are judged in true time.
+            subscriber.faults.remove(.turnover)
+            subscriber.limits = Limits()
+        }
         if seed % 3 == 1 { subscriber.faults.subtract(.disasters) }
         if seed % 3 == 2 { owner.faults.subtract(.disasters) }
         return (owner, subscriber)

@@ -84,8 +84,8 @@ package struct Faults: OptionSet, Hashable, Sendable {
     package static let objects = Faults(rawValue: 1 << 48)
     /// A second federation subscribes to keys of the first, over a link that is cut and loses and delays messages.
     package static let partners = Faults(rawValue: 1 << 51)
-    /// What partners switch off: other approvers, other writers of resources, and programs below their feature level.
-    static let notWithPartners: Faults = [.approvals, .resources, .clusterRecords, .objects, .mixedPrograms, .upgrades]
+    /// What partners switch off: other writers of resources.
+    static let notWithPartners: Faults = [.resources, .clusterRecords, .objects]
     package static let disasters: Faults = [.recoveries, .restores, .returningDisks, .rivalOperators]
     /// What a disaster switches off: all else that takes disks away, moves replicas or changes feature levels.
     static let notInDisasters: Faults = [

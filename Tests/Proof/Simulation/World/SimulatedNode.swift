@@ -225,6 +225,11 @@ struct SimulatedClock {
     var offset: UInt64
     /// Milliseconds by which its date is wrong.
     var jump: Int64 = 0
+    /// Milliseconds that its date has skipped for good.
+    var skipped: Int64 = 0
+
+    /// Milliseconds by which its date is ahead of the true time.
+    var lead: Int64 { jump + skipped }
 
     /// Nanoseconds that count as a millisecond for dates and deadlines, so that hours pass within a run.
     static let millisecond: UInt64 = 1600
@@ -232,7 +237,7 @@ struct SimulatedClock {
     static let longestJump = 6 * Milliseconds.hour
 
     func uptime(_ now: UInt64) -> Int64 { Int64(local(now) / Self.millisecond) }
-    func date(_ now: UInt64) -> Int64 { Self.longestJump + Int64(now / Self.millisecond) + jump }
+    func date(_ now: UInt64) -> Int64 { Self.longestJump + Int64(now / Self.millisecond) + lead }
 
     func local(_ now: UInt64) -> UInt64 { offset + now / 1000 * rate }
 

@@ -151,6 +151,7 @@ package enum RareEvent: Int, Hashable, Sendable, CaseIterable {
     case versionDelivered, rotationAwaitedPartner, lateAnswerRefused, keyWithheld, ownerEndedLease, leaseEndedByCount
     case copyOutOfLease, copyRevoked, copyResubscribed, wipeAcknowledged, partnerReceiptCompleted
     case publicationInterrupted, subscriptionDiverged, partnerWipeAttested
+    case deliveryNotRecorded, receiptOpenAfterLease, copyWipedBySilence
     case historyOrdered, historyUnknown
 
     package var name: String {

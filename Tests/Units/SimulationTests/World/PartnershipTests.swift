@@ -14,6 +14,7 @@ struct PartnershipTests {
             [.lifecycle, .crashes, .partitions],
             [.keyWithheld, .ownerEndedLease, .leaseEndedByCount, .copyRevoked, .copyResubscribed, .wipeAcknowledged]
         ),
+        ([.turnover, .loss], [.deliveryNotRecorded, .receiptOpenAfterLease, .copyWipedBySilence]),
         ([.restores], [.publicationInterrupted, .subscriptionDiverged, .partnerWipeAttested]),
         ([.recoveries, .returningDisks], [.publicationInterrupted]),
     ]
