@@ -9,6 +9,7 @@ from console_pages import column
 from evidence import FORMATS, Page, csv_table
 from grpc_calls import issue_identity
 from partner_site import BANK_NODES
+from printing import PAPERS, needs_printing, tables_cut_in_print
 from publication_site import PublicationSite
 
 from local_federation import Federation, wait_for
@@ -97,6 +98,19 @@ def test_the_reports_of_both_sides_say_where_the_versions_are(site):
     rows = [(row["copyOf"], row["state"], row["versions"]) for row in theirs["subscriptions"]]
     assert rows == [(site.key("gone"), "destroyed", 0), (site.key("kept"), "live", 1)]
     assert [row["partners"] for row in theirs["keys"]] == [["from shop"], ["from shop"]]
+
+
+@needs_printing
+@pytest.mark.parametrize("paper", PAPERS)
+def test_the_tables_about_partners_fit_the_paper(site, paper, tmp_path):
+    documents = [
+        site.owner("report residency eu --format html"),
+        site.owner("report access eu --format html"),
+        site.owner(f"key receipt {site.key('gone')} --format html"),
+        site.subscriber("report residency dr --format html"),
+    ]
+    for document in documents:
+        assert tables_cut_in_print(site.shop, document.text, paper, tmp_path) == []
 
 
 def test_an_auditor_of_another_tenant_and_a_workload_learn_nothing_of_partners(site):

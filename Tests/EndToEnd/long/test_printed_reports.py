@@ -1,19 +1,18 @@
 """Every cell of an HTML report reaches the paper."""
 
 import json
-import shutil
 from pathlib import Path
 
 import pytest
 from conftest import start
-from evidence import KINDS, Exporter, Page
+from evidence import KINDS, Exporter
+from printing import PAPERS, needs_printing, tables_cut_in_print
 from restore_site import EVERYTHING, RestoreSite
 
 from local_federation import ROOT, Programs
 from local_federation.federation import OPERATOR, TRUST_DOMAIN
 
-pymupdf = pytest.importorskip("pymupdf", reason="SKIPPED: there is no PyMuPDF; make deps-interop")
-pytestmark = pytest.mark.skipif(not shutil.which("chromium"), reason="SKIPPED: there is no chromium; make deps-interop")
+pytestmark = needs_printing
 
 LONG_TENANT = "w" * 63
 LONG_KEY = f"eu/{LONG_TENANT}/{'m' * 128}"
@@ -48,38 +47,8 @@ def site(programs: Programs, request: pytest.FixtureRequest) -> RestoreSite:
     return site
 
 
-def printed(site: RestoreSite, page: Path) -> str:
-    """The text within the edges of the paper, without white space."""
-    paper = page.with_suffix(".pdf")
-    site.federation.run(
-        *["chromium", "--headless", "--no-sandbox", "--disable-gpu", "--disable-background-networking"],
-        *["--host-resolver-rules=MAP * ~NOTFOUND", f"--user-data-dir={site.folder}/browser", "--no-pdf-header-footer"],
-        *[f"--print-to-pdf={paper}", page.as_uri()],
-    )
-    flags = pymupdf.TEXT_MEDIABOX_CLIP
-    return "".join("".join(sheet.get_text(flags=flags).split()) for sheet in pymupdf.open(paper))
-
-
-def is_split(cells: list[str], text: str) -> bool:
-    """Whether the text has a row whose longest cell goes on after its later cells, as it does on the next sheet."""
-    place = cells.index(max(cells, key=len))
-    before, longest, after = "".join(cells[:place]), cells[place], "".join(cells[place + 1 :])
-    return any(before + longest[:cut] + after + longest[cut:] in text for cut in range(1, len(longest) + 1))
-
-
-@pytest.mark.parametrize("paper", ["A4 landscape", "letter portrait"])
+@pytest.mark.parametrize("paper", PAPERS)
 @pytest.mark.parametrize("command", COMMANDS)
 def test_every_cell_is_printed(site: RestoreSite, command: str, paper: str, tmp_path: Path) -> None:
     text = site.claviger(f"{command} --format html").text
-    page = tmp_path / "report.html"
-    # Some browsers and printers choose the paper themselves.
-    page.write_text(text.replace("A4 landscape", paper))
-    found = printed(site, page)
-    for name, table in Page(text).rows.items():
-        rows = [["".join(cell.split()) for cell in row] for row in table]
-        # A row that is higher than a sheet is interrupted by the titles, which every sheet repeats.
-        body = found.replace("".join(rows[0]), "") if rows else found
-        for row in rows:
-            assert "".join(row) in found or "".join(row) in body or is_split(row, body), (
-                f"a row of {name or 'the facts'} is not whole"
-            )
+    assert tables_cut_in_print(site.federation, text, paper, tmp_path) == []
