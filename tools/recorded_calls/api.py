@@ -47,7 +47,8 @@ def field_path(method: str, name: str) -> tuple[str, ...] | None:
     """Returns where a request has a common field: in the request itself, or in its message `key`."""
     fields = methods()[method].request.DESCRIPTOR.fields_by_name
     if name in fields:
-        return (name,)
+        # No common field is a message, as the `version` of an imported secret is.
+        return None if fields[name].message_type else (name,)
     nested = fields["key"].message_type if "key" in fields else None
     return ("key", name) if nested and name in nested.fields_by_name else None
 

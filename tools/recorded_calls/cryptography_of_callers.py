@@ -1,5 +1,7 @@
 """What callers compute themselves: the signatures of an approver, certificates, and wrapped key material."""
 
+import base64
+import json
 from datetime import datetime
 
 from cryptography import x509
@@ -16,6 +18,11 @@ _APPROVER_POINT = _APPROVER_KEY.public_key().public_bytes(
     serialization.Encoding.X962, serialization.PublicFormat.UncompressedPoint
 )
 APPROVER: Fields = {"principal": f"spiffe://{TRUST_DOMAIN}/operator/dora", "public_key": _APPROVER_POINT}
+_X, _Y = (
+    base64.urlsafe_b64encode(half).rstrip(b"=").decode() for half in (_APPROVER_POINT[1:33], _APPROVER_POINT[33:])
+)
+# The keys of an issuer of JWTs.
+KEY_SET = json.dumps({"keys": [{"kty": "EC", "crv": "P-256", "x": _X, "y": _Y}]}).encode()
 
 
 def vote(placement: str, request: bytes, *, approves: bool = True) -> Fields:

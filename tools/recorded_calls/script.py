@@ -25,6 +25,7 @@ _PARTS = (
     stories.backups,
     stories.turnover,
     stories.pruning,
+    stories.hard_drill,
     disasters.total_loss,
     disasters.node_removal,
     disasters.lost_majority,

@@ -115,6 +115,9 @@ def approvals(site: Site) -> None:
         wait_for("the rule is held back", lambda: recorder.succeeds(held_back) and held_back.reply.rule_held_back)
     with_approval(recorder, Call("AdoptRule", {"placement": "safe"}))
     sweep(site, faults.Fault("placement with approvers", placement="safe"))
+    # The sweep leaves as many requests open as one requester may have.
+    for request in recorder.send(Call("ListApprovals", {"placement": "safe"})).reply.requests:
+        recorder.send(Call("Vote", vote("safe", request.id, approves=False)))
 
 
 def with_approval(recorder: Recorder, call: Call, prefix: str = "") -> Call:
@@ -129,6 +132,16 @@ def _requests(call: Call) -> list[bytes]:
     """Only its message tells which request a refused call has opened."""
     found = re.search(r"\b[0-9a-f]{64}\b", call.message) if call.outcome == "approvalRequired" else None
     return [bytes.fromhex(found[0])] if found else []
+
+
+def hard_drill(site: Site) -> None:
+    """The outsider falls silent, because no group needs it."""
+    recorder = site.recorder
+    drill = {"drill": bytes(range(16))}
+    prepare = {**drill, "node": OUTSIDER, "milliseconds": 60_000}
+    recorder.play("no group needs the node", Call("PrepareSilence", prepare, node=OUTSIDER))
+    recorder.play("prepared", Call("BeginSilence", drill, node=OUTSIDER))
+    recorder.play("silent", Call("EndSilence", drill, node=OUTSIDER))
 
 
 def backups(site: Site) -> None:

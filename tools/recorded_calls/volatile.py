@@ -25,6 +25,8 @@ MASKED_FIELDS = {
     "HeldEpoch.epochs",
     # These are positions in the owner's log, or follow from the date.
     *("PullResponse.Answer.term", "PullResponse.Answer.index", "PullRevision.publication"),
+    # It follows the node's timer.
+    "EndSilenceResponse.silent_milliseconds",
     # A node draws it.
     "ClusterRecord.revision",
     # They cover the federation's authority, which each run makes anew.
@@ -37,7 +39,10 @@ MASKED_FIELDS = {
 DROPPED_FIELDS_OF_METHODS = {("RequestTurnover", "Epochs.epochs"), ("RequestTurnover", "Epochs.complete")}
 
 # These fields of replies begin with a JSON document, which is recorded without the following members.
-DOCUMENT_FIELDS = {"BackupSession.manifest", "ReadReportResponse.data", "SignReceiptResponse.document"}
+DOCUMENT_FIELDS = {
+    *("BackupSession.manifest", "ReadReportResponse.data"),
+    *("SignReceiptResponse.document", "SignDrillReportResponse.document"),
+}
 MASKED_MEMBERS = {"term", "index", "logIndex", "chunks", "signature"}
 
 # The audit records of these methods count the bytes of a chunk or a report.

@@ -6,6 +6,9 @@ from recorded_calls.cryptography_of_callers import vote
 from recorded_calls.samples.sample import DOCUMENT, NOBODY, YEAR_2999, Names, Sample, of_placement
 from recorded_calls.scene import Scene
 
+# It needs only a version that no key has, so that its record refuses no later call.
+_INSPECTION: Fields = {"began": 1, "counts": [{"resource": "secrets", "version": 999, "objects": 1}]}
+
 
 def _policy_to_delete(scene: Scene) -> Fields:
     scene.prepare("PutPolicy", placement=scene.home, name=scene.word, document=DOCUMENT)
@@ -38,13 +41,13 @@ def _cluster(scene: Scene) -> Fields:
 
 
 def _cluster_record(scene: Scene) -> Fields:
-    """The record needs only a version that no key has, so that it refuses no later call."""
-    return {**_cluster(scene), "began": 1, "counts": [{"resource": "secrets", "version": 999, "objects": 1}]}
+    return {**_cluster(scene), **_INSPECTION}
 
 
 def _cluster_to_forget(scene: Scene) -> Fields:
-    recorded = scene.prepare("RecordCluster", **_cluster_record(scene))
-    return {**_cluster(scene), "expected_revision": recorded.record.revision if recorded else 1}
+    cluster = _cluster(scene)
+    recorded = scene.prepare("RecordCluster", **cluster, **_INSPECTION)
+    return {**cluster, "expected_revision": recorded.record.revision if recorded else 1}
 
 
 def _user(scene: Scene) -> Fields:

@@ -1,10 +1,23 @@
 """The samples of the audit log, reports, backups and the federation."""
 
+import json
+
 from recorded_calls.api import Fields
 from recorded_calls.callers import TENANT
 from recorded_calls.samples.sample import DAY, NOBODY, Names, Sample, fixed, of_placement
 from recorded_calls.scene import Scene
 
+_DRILL = {
+    "isHard": True,
+    "scope": "region",
+    "name": "d",
+    "nodes": ["d"],
+    "started": 1,
+    "end": 2000,
+    "outage": {"from": 0, "until": 1000},
+    "objectives": {"recoveryTime": 1, "cryptoGap": 1, "requiresExporter": False},
+    **{name: [] for name in ("probes", "placements", "unexported", "events", "problems")},
+}
 _UNKNOWN_SESSION = bytes(16)
 
 
@@ -89,7 +102,9 @@ FEDERATION = {
     "PrepareSilence": fixed(node="a", drill=bytes(16), nodes=["b", "c"], milliseconds=1000, flaw={"milliseconds": 0}),
     "BeginSilence": fixed(drill=bytes(16)),
     "EndSilence": fixed(),
-    "SignDrillReport": fixed(placement="eu", format="json", measurements=b"{}", flaw={"format": "x"}),
+    "SignDrillReport": fixed(
+        placement="eu", format="json", measurements=json.dumps(_DRILL).encode(), flaw={"format": "x"}
+    ),
     "UpgradeCluster": fixed(),
     "Revoke": fixed(subject=NOBODY, reason="left", flaw={"subject": "junk"}),
     "Unrevoke": fixed(subject=NOBODY, flaw={"subject": "junk"}),

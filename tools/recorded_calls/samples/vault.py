@@ -4,15 +4,31 @@ import json
 
 from recorded_calls.api import Fields
 from recorded_calls.callers import TENANT, Caller
+from recorded_calls.cryptography_of_callers import KEY_SET
 from recorded_calls.samples.sample import Names, Sample
 from recorded_calls.scene import Scene
+from recorded_calls.site import State
 
 _VALUE = b'{"password": "first"}'
 _APP_ROLE = json.dumps({"type": "approle", "roles": [{"name": "web"}]})
+_ISSUER = "https://id.example.org"
+_JWT_ROLE = {"name": "web", "audiences": ["claviger"], "subjects": ["web"]}
+_JWT = json.dumps({"type": "jwt", "issuer": _ISSUER, "discoveryURL": _ISSUER, "roles": [_JWT_ROLE]})
 
 
 def _transit_key(scene: Scene) -> Fields:
     return {"name": {"tenant": f"{scene.placement}/{TENANT}", "mount": "transit", "name": scene.word}}
+
+
+def _transit_import(scene: Scene) -> Fields:
+    inbound = scene.site.keys[scene.home, "import", State.ACTIVE]
+    return {
+        **_transit_key(scene),
+        "wrapping_key": inbound.name,
+        "versions": [
+            {"number": 1, "created": 1, "wrapped_material": inbound.output, "wrapped_hmac_key": inbound.output}
+        ],
+    }
 
 
 def _tenant(scene: Scene) -> str:
@@ -49,6 +65,12 @@ def _of_login_method(*, flaw: Fields | None = None, **fields: object) -> Sample:
     return Sample(Names.PLACEMENT, request, flaw or {"name": "no name"})
 
 
+def _login_keys(scene: Scene) -> Fields:
+    method = {"scope": f"{scene.placement}/{TENANT}", "name": scene.word}
+    stored = scene.prepare("PutLoginMethod", **method, document=_JWT)
+    return {**method, "jwks": KEY_SET, "expected_generation": stored.method.generation if stored else 1}
+
+
 VAULT = {
     "PutSecret": _of_secret(value=_VALUE, flaw={"value": b"junk"}),
     "GetSecret": _of_secret(),
@@ -62,7 +84,7 @@ VAULT = {
     "ListSecretReceipts": _of_secret(is_destroyed=True),
     "SignSecretReceipt": _of_secret(is_destroyed=True, format="json", flaw={"format": "x"}),
     "DescribeTransitKey": Sample(Names.PLACEMENT, _transit_key, {"name": {"mount": "sys"}}),
-    "ImportTransitKey": Sample(Names.PLACEMENT, _transit_key, {"algorithm": "rot13"}),
+    "ImportTransitKey": Sample(Names.PLACEMENT, _transit_import, {"algorithm": "rot13"}),
     "ListTransitKeys": _of_tenant("tenant", mount="transit", flaw={"mount": "sys"}),
     "AddMount": Sample(
         Names.PLACEMENT, lambda s: {"scope": _tenant(s), "path": s.word, "engine": "kv"}, {"engine": "pki"}
@@ -72,5 +94,5 @@ VAULT = {
     "GetLoginMethod": _of_login_method(),
     "ListLoginMethods": _of_tenant("scope", flaw={"scope": "no name"}),
     "RemoveLoginMethod": _of_login_method(),
-    "SetLoginKeys": _of_login_method(jwks=b'{"keys": []}'),
+    "SetLoginKeys": Sample(Names.PLACEMENT, _login_keys, {"name": "no name"}),
 }
