@@ -33,7 +33,7 @@ class PublicationSite:
         self.partners = partners
         self.shop = partners.shop
         self.bank = partners.bank
-        self.tenant = partners.new_tenant("publishKey", "exportKey")
+        self.tenant = partners.new_tenant("publishKey", "subscribeKey", "exportKey")
         self._approver_key = f"{self.tenant}.key"
         self.shop.claviger("approval", "keygen", self._approver_key)
         approver = f"spiffe://{self.shop.trust_domain}/operator/dora={self._approver_key}.pub"

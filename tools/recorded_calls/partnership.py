@@ -21,7 +21,8 @@ def publications(site: Site) -> None:
     recorder = site.recorder
     published = {"name": f"safe/{TENANT}/published", "partner": "far"}
     recorder.require("to be published", Call("CreateKey", {"name": published["name"], "exportable": True}))
-    right = {"id": "s", "effect": "allow", "principals": [Caller.OWNER.principal], "actions": ["publishKey"]}
+    actions = ["publishKey", "subscribeKey"]
+    right = {"id": "s", "effect": "allow", "principals": [Caller.OWNER.principal], "actions": actions}
     policy = {"placement": "safe", "name": "publisher", "document": json.dumps({"statements": [right]})}
     with_approval(recorder, Call("PutPolicy", policy), "right to publish, ")
     with_approval(recorder, Call("AddPartner", _partner(site)), "with a placement, ")

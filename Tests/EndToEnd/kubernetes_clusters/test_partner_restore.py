@@ -46,7 +46,7 @@ def test_an_api_server_at_the_partner_reads_every_secret_of_the_owners_snapshot(
     site.close()
     # Neither the placement, the tenant nor the name of the copy is that of the original.
     copy = "dr/recovery/shop-cluster"
-    bank.allow(placement="dr", tenant="recovery", actions=["manage", "read"])
+    bank.allow(placement="dr", tenant="recovery", actions=["subscribeKey", "manage", "read"])
     bank.claviger("subscription", "create", copy, "--partner", "shop", "--from", key)
 
     etcd = Etcd(shop)

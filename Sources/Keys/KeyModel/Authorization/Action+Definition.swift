@@ -85,7 +85,8 @@ extension Action {
         case .manageMounts, .createSecretId: .init(level: 5, .tenant, in: [])
         case .releaseKey, .publishKey: .init(level: 5, .key, in: [], forbiddenWith: [.decrypt, .exportKey])
         case .revokePublication: .init(level: 5, .key, in: [.manage], forbiddenWith: [.disableKey])
-        case .subscribeKey: .init(level: 5, .key, in: [.manage], forbiddenWith: [.createKey, .importKey])
+        // A subscription can name any key that a partner publishes, whichever tenant it was meant for.
+        case .subscribeKey: .init(level: 5, .key, in: [], forbiddenWith: [.createKey, .importKey])
         case .login, .useToken, .pullKeys: .init(level: 5, .ownIdentity, in: [])
         }
     }
