@@ -46,6 +46,16 @@ extension KeyStateMachine {
         }
     }
 
+    /// Repeats the removal of a subscription. A redo destroys no material, so it only disables a copy that has some.
+    static func redoRemoval<Table: KeyTable>(
+        of subscription: Subscription, index: UInt64, now: Int64, in table: inout Table
+    ) throws(Refusal) {
+        if let copy = copy(of: subscription, in: &table), !copy.heldVersions.isEmpty {
+            return try redo(.disableKey(copy.id), index: index, now: now, in: &table)
+        }
+        _ = try remove(subscription, reportsWipe: true, index: index, now: now, in: &table)
+    }
+
     /// Higher than that of a lost subscription, as far as the date is right. Answers to earlier pulls no longer fit.
     private static func nextSerial<Table: KeyTable>(after subscription: Subscription, now: Int64, in table: inout Table)
         -> UInt64

@@ -17,6 +17,9 @@ package enum PublicationCommand: Hashable, Sendable {
     case unsubscribe(KeyName, evenIfUsed: Bool, reportsWipe: Bool)
     case applyPull(ApplyPull)
 
+    /// What the effect of the audit record of `unsubscribe` begins with. A redo reads it.
+    package static let removalEffect = "subscription removed"
+
     /// What the owner commits before it answers a pull.
     package struct RecordDelivery: Hashable, Sendable {
         package var key: KeyID

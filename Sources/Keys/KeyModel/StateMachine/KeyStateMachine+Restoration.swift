@@ -28,7 +28,7 @@ extension KeyStateMachine {
             replaceEpochAndTenantKeys(in: &table)
         case .close(let origin, let opening): try close(at: origin, opening, attempt: gate.index, in: &table)
         case .redo(let changes, _):
-            for change in changes { try redo(change, now: now, in: &table) }
+            for change in changes { try redo(change, index: gate.index, now: now, in: &table) }
         case .finishRedo: try change(&table) { $0.enter($0.restoration?.holds == true ? .held : nil) }
         case .open: try change(&table) { $0.enter(nil) }
         case .abandon(_, let replacement): try abandon(for: replacement?.backup ?? "", attempt: gate.index, in: &table)
@@ -156,7 +156,7 @@ extension KeyStateMachine {
         replaceEpochAndTenantKeys(in: &table)
     }
 
-    private static func redo<Table: KeyTable>(_ change: RepeatedChange, now: Int64, in table: inout Table)
+    static func redo<Table: KeyTable>(_ change: RepeatedChange, index: UInt64, now: Int64, in table: inout Table)
         throws(Refusal)
     {
         if case .revokeGrant(let id, _) = change {
@@ -172,6 +172,9 @@ extension KeyStateMachine {
             guard let kind = table.resourceCatalog.kind(id.kind), let resource = table.resource(id),
                 change.deletes(resource)
             else { return }
+            if let subscription = Subscription(stored: resource) {
+                return try redoRemoval(of: subscription, index: index, now: now, in: &table)
+            }
             return replace(resource, with: nil, of: kind, in: &table)
         }
         if case .disableKey(let id) = change { redoDisabling(ofCopy: id, now: now, in: &table) }

@@ -20,6 +20,11 @@ enum RedoPlan {
                 steps[place] = RepeatedChange.deletions(inEffect: line.effect, kinds: .shipped)
                 continue
             }
+            if let subscription = line.removedSubscription {
+                // Each pull and each recovery gives the subscription a later generation.
+                steps[place] = [.deleteResource(subscription, generation: .max)]
+                continue
+            }
             guard let key = KeyID(hexadecimal: line.keyID) else { continue }
             let change = { (number: UInt32, kind: RepeatedChange.VersionChange) in
                 RepeatedChange.changeVersion(key, number == 0 ? nil : KeyVersionNumber(number), kind, at: line.time)
@@ -59,6 +64,8 @@ enum RedoPlan {
         case "manageEpochs" where line.effect.contains("audit retention "): "MAY HAVE RAISED THE AUDIT RETENTION"
         case "publishKey", "pullKeys": "THE PARTNER MAY HAVE A COPY: publish the key again, so that receipts show it"
         case "revokePublication": "REVOKE AGAIN, so that the partner wipes its copy and the key is rotated"
+        case "destroyKey" where line.removedSubscription != nil:
+            "a copy that has survived is only disabled: REMOVE IT AGAIN"
         case "enableKey": "--redo never enables a key"
         case "createSecret", "updateSecret": "no record has the value: write it again"
         case "deleteSecret", "configureSecret": "a redo does not repeat this: make this change again"
@@ -127,4 +134,10 @@ enum RedoPlan {
 extension AuditLine {
     /// Whether the record is that of a write to resources.
     var changesResources: Bool { effect.hasPrefix(ResourceChange.effectPrefix) }
+
+    /// Nil unless the record is that of `subscription remove`.
+    fileprivate var removedSubscription: ResourceID? {
+        guard action == "destroyKey", effect.hasPrefix(KeyModel.PublicationCommand.removalEffect) else { return nil }
+        return (try? KeyName(parsing: "\(placement)/\(tenant)/\(keyName)")).map(Subscription.id(of:))
+    }
 }

@@ -75,6 +75,8 @@ extension RestoreService {
     private static func lacks(_ change: RepeatedChange, _ view: KeyView) -> Bool {
         // A resource that is absent needs no deletion.
         guard let id = change.key else { return false }
+        // A subscription keeps the disabling of a copy that it has yet to pull.
+        if case .disableKey = change, view.subscriptions.contains(where: { $0.key == id }) { return false }
         guard let key = view.key(id)?.key else { return true }
         return change.version.map { key.version($0) == nil } ?? false
     }

@@ -13,7 +13,7 @@ extension PublicationCommand {
         case .recordDelivery(let delivery): return delivery.auditNotes
         case .subscribe(_, let partner, let source): return ["to \(source) of partner \(partner)"]
         case .unsubscribe(_, let evenIfUsed, let reportsWipe):
-            return ["subscription removed"] + (evenIfUsed ? ["even if used"] : [])
+            return [Self.removalEffect] + (evenIfUsed ? ["even if used"] : [])
                 + (reportsWipe ? [] : ["not reported to the owner"])
         case .applyPull(let pull): return pull.auditNotes
         }
