@@ -50,7 +50,10 @@ extension Key {
         }
         guard !publications[place].hasOutlived(report) else { return }
         if report.subscription > publications[place].subscription {
-            if !report.held.isEmpty, publications[place].isSubscriptionWiped {
+            // A declared or an attested wipe has ended the lease early. A copy that is still there may have kept it.
+            let disprovesWipe = report.held.contains { version($0)?.delivery(to: delivery.partner)?.isWiped == true }
+            let hasReturned = !report.held.isEmpty && publications[place].isSubscriptionWiped
+            if hasReturned || disprovesWipe && publications[place].lease == nil {
                 publications[place].renewLease(now: now, in: lifecycle)
             }
             publications[place].subscription = report.subscription

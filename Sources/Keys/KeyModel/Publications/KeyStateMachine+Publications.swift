@@ -122,7 +122,7 @@ extension KeyStateMachine {
     }
 
     /// The keys that an attestation changes, as it leaves them. It covers the versions that the partner should not have
-    /// any more: destroyed ones, and all of a publication that has ended.
+    /// any more: destroyed ones, and all of a revoked publication. An interrupted one asks for no wipe.
     static func attested<Table: KeyTable>(
         _ partner: String, key name: KeyName?, by principal: String, now: Int64, in table: inout Table
     ) throws(Refusal) -> [Key] {
@@ -196,7 +196,7 @@ extension Key {
 
     fileprivate mutating func attestWipe(of partner: String, by principal: String, now: Int64) {
         guard let place = publications.firstIndex(where: { $0.partner == partner }) else { return }
-        let hasEnded = publications[place].state != .active || isDestroyed
+        let hasEnded = publications[place].state == .revoked || isDestroyed
         let before = versions
         updateDeliveries(to: partner) { line, version in
             guard hasEnded || version.state == .destroyed, !line.wipe.isComplete else { return }

@@ -68,6 +68,15 @@ struct PartnerReceiptTests {
         try pair.owner.accept([attestation])
         _ = try pair.send(pair.ticket())
         #expect(try pair.receipt().partners[0].wipe == WipeDates())
+        // The answer may be lost, so the copy may serve for the rest of its lease.
+        #expect(try pair.receipt().partners[0].unusableSince == nil && pair.key.publications[0].lease != nil)
+    }
+
+    @Test func `no wipe can be attested for a publication that is only interrupted`() throws {
+        pair.owner = try restored(pair.owner.backup(), at: pair.owner.time + 1)
+        #expect(try pair.owner.refusal(of: attestation) == .noOpenPartnerWipe)
+        try pair.owner.accept([.publication(.revoke(source, partner: "bank")), attestation])
+        #expect(try pair.key.versions[0].deliveries[0].wipe.isComplete)
     }
 
     @Test func `a confirmation from before a cancellation says nothing of the next schedule`() throws {
@@ -254,6 +263,27 @@ struct PartnerReceiptTests {
         #expect(pair.state == .waiting)
         try pair.pull()
         #expect(try pair.copy.heldVersions == [.first] && pair.obstacle() == .versionOfDisabledKey)
+    }
+
+    @Test(arguments: [false, true])
+    func `a redo removes a subscription again, and only disables a copy that has survived`(survives: Bool) throws {
+        let redoing = Restoration.Opening(redoes: true)
+        if survives {
+            try pair.subscriber.take(.close(RestoreFixture.origin(""), redoing))
+        } else {
+            pair.subscriber = try RestoreFixture.restored(from: pair.subscriber.backup(), then: redoing)
+            pair.subscriber.time = pair.owner.time
+        }
+        let attempt = pair.subscriber.attempt
+        let change = RepeatedChange.deleteResource(Subscription.id(of: pair.copyName), generation: .max)
+        try pair.subscriber.take(.redo([change], attempt: attempt), .finishRedo(attempt: attempt))
+        try pair.pull()
+        if survives {
+            #expect(try pair.state == .live && pair.obstacle() == .versionOfDisabledKey)
+        } else {
+            #expect(pair.state == .removed && pair.subscriber.view.key(KeyID(high: 0, low: 1)) == nil)
+            #expect(try pair.key.versions[0].deliveries[0].isWiped)
+        }
     }
 
     @Test func `a redo disables a copy that has not been pulled yet`() throws {
