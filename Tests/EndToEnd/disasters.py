@@ -97,17 +97,17 @@ def name_custodians(federation: Federation) -> None:
     federation.claviger("backup", "destination", "eu", "srv", "--jurisdiction", "EU")
 
 
-def back_up(federation: Federation) -> None:
-    insist(federation, "backup", "create", "eu", "--to", "srv/backups", "--shares", "srv/shares")
+def back_up(federation: Federation, placement: str = "eu") -> None:
+    insist(federation, "backup", "create", placement, "--to", "srv/backups", "--shares", "srv/shares")
 
 
-def release(federation: Federation, node: str) -> list[str]:
+def release(federation: Federation, node: str, placement: str = "eu") -> list[str]:
     """Has both custodians release their shares to a node. Returns the arguments of the restore there."""
-    arguments = ["restore", "eu", "--from", "srv/backups", "--node", node]
+    arguments = ["restore", placement, "--from", "srv/backups", "--node", node]
     for name in ("ann", "bob"):
         file = f"{name}.{node}"
         (federation.folder / file).unlink(missing_ok=True)
         options = ["--shares", "srv/shares", "--key", f"{name}.key", "--node", node, "--out", file]
-        insist(federation, "custodian", "release", "eu", *options)
+        insist(federation, "custodian", "release", placement, *options)
         arguments += ["--share", file]
     return arguments

@@ -57,3 +57,19 @@ def test_a_publication_that_cannot_work_is_refused_before_anybody_approves_it(si
     for arguments, cause in causes.items():
         assert cause in refusal(site.shop, f"publication create {site.key(arguments)}")
     assert site.shop.json("approval", "list", "eu") == []
+
+
+def test_a_subscription_requires_its_own_right_and_its_refusals_name_no_other_tenant(site):
+    key, copy = site.key("awaited"), site.copy("awaited")
+    site.create("awaited")
+    site.subscribe("awaited")
+    assert "its subscription has no copy" in refusal(site.bank, f"encrypt {copy}", stdin=SECRET)
+    assert "and has no copy" in refusal(site.bank, f"decrypt {copy}", stdin=site.seal("awaited"))
+
+    subscribe = f"subscription create dr/stranger/taken --partner shop --from {key}"
+    site.bank.allow(placement="dr", tenant="stranger", actions=["manage", "use", "read"])
+    assert "lacks the right subscribeKey" in refusal(site.bank, subscribe)
+    site.bank.allow(placement="dr", tenant="stranger", actions=["subscribeKey"])
+    said = refusal(site.bank, subscribe)
+    assert "can have only one" in said and copy not in said
+    site.bank.claviger("subscription", "remove", copy, "--without-report")

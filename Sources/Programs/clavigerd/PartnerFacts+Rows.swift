@@ -1,5 +1,6 @@
 import Compliance
 import KeyModel
+import KeyOperations
 import KeyReplication
 import Verification
 
@@ -30,7 +31,8 @@ extension PartnerFacts {
         for subscription in view.subscriptions {
             let name = subscription.partner
             let copy = view.subscription(named: subscription.name)?.copy
-            facts[name, default: Self(name)].add(subscription, copy: copy, now: now)
+            let canPull = subscription.obstacle(toPullFrom: view.partner(named: name)) == nil
+            facts[name, default: Self(name)].add(subscription, copy: copy, canPull: canPull, now: now)
         }
         return facts.values.sorted { $0.name < $1.name }
     }
@@ -61,15 +63,16 @@ extension PartnerFacts {
         for condition in conditions { publications[condition, default: 0] += 1 }
     }
 
-    private mutating func add(_ subscription: Subscription, copy: Key?, now: Int64) {
+    private mutating func add(_ subscription: Subscription, copy: Key?, canPull: Bool, now: Int64) {
         let state = subscription.state(of: copy, at: now)
         let origin = copy?.origin.flatMap { $0.lease == nil ? nil : $0 }
-        if state == .live, let origin, let lease = origin.lease {
+        if state == .live, canPull, let origin, let lease = origin.lease {
             heldLeases.append(Lease(end: lease.date, length: origin.terms.leaseLength))
         }
         let condition: SubscriptionCondition? =
             switch state {
-            case .live, .removed: nil
+            case .live: canPull ? nil : .ownerRemoved
+            case .removed: nil
             case .revoked, .destroyed: .endedByOwner
             case .wiped, .keyExists: .lost
             case .diverged: .diverged

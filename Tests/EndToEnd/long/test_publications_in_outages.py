@@ -1,5 +1,6 @@
-"""What becomes of a copy when the link fails, and when its owner is restored."""
+"""What becomes of a copy when the link fails, when a side is restored, and when a partner is removed."""
 
+import re
 from collections.abc import Iterator
 from contextlib import closing
 
@@ -8,7 +9,7 @@ from disasters import back_up, lose, release
 from partner_site import BANK_NODES, SHOP_NODES
 from publication_site import SECRET, Link, PublicationSite, refusal
 
-from local_federation import wait_for
+from local_federation import Federation, wait_for
 from local_federation.waiting import PATIENCE_SECONDS
 
 
@@ -16,6 +17,15 @@ from local_federation.waiting import PATIENCE_SECONDS
 def link(own_partners) -> Iterator[Link]:
     with closing(Link(own_partners)) as link:
         yield link
+
+
+def prepare_backups(federation: Federation, placement: str) -> None:
+    members = []
+    for name in ("ann", "bob"):
+        federation.claviger("custodian", "keygen", f"{name}.key")
+        members += ["--custodian", f"spiffe://{federation.trust_domain}/operator/{name}={name}.key.pub"]
+    federation.claviger("backup", "custodians", placement, "--required", "2", *members)
+    federation.claviger("backup", "destination", placement, "srv", "--jurisdiction", "EU")
 
 
 def test_a_copy_serves_without_a_link_until_its_lease_ends_and_the_owner_waits(own_partners, link):
@@ -74,20 +84,18 @@ def test_a_copy_serves_without_a_link_until_its_lease_ends_and_the_owner_waits(o
     assert site.opens("kept", ahead)
     assert site.opens("lost", site.seal("lost"))
     site.await_refusal("idle", sealed["idle"], "destroyed")
-    site.await_refusal("revoked", sealed["revoked"], "destroyed")
+    site.await_refusal("revoked", sealed["revoked"], "destroyed. It is a copy, and the partner shop has revoked")
+    again = f"subscription create {site.copy('revoked')} --partner shop --from {site.key('revoked')}".split()
+    wait_for("a new subscription fails", lambda: "will get no copy" in site.bank.claviger(*again, check=False).stderr)
     site.await_subscription("kept", lambda row: row["lastError"] is None)
 
 
 def test_a_restore_of_the_owner_interrupts_its_publications_and_other_material_halts_a_copy(own_partners):
     shop = own_partners.shop
-    members = []
-    for name in ("ann", "bob"):
-        shop.claviger("custodian", "keygen", f"{name}.key")
-        members += ["--custodian", f"spiffe://{shop.trust_domain}/operator/{name}={name}.key.pub"]
-    shop.claviger("backup", "custodians", "eu", "--required", "2", *members)
-    shop.claviger("backup", "destination", "eu", "srv", "--jurisdiction", "EU")
+    prepare_backups(shop, "eu")
     site = PublicationSite(own_partners)
     sealed = {name: site.share(name) for name in ("same", "forked")}
+    assert re.search(r" live +use ", site.subscriber("subscription list dr").text)
     site.create("later")
     back_up(shop)
     site.publish("later")
@@ -118,3 +126,30 @@ def test_a_restore_of_the_owner_interrupts_its_publications_and_other_material_h
     site.await_subscription("same", lambda row: row["state"] == "live")
     site.await_subscription("forked", lambda row: row["state"] == "diverged")
     assert site.subscriber(f"decrypt {site.copy('forked')}", stdin=lost_version).stdout == SECRET
+    assert "versions differ from the owner's" in refusal(site.bank, f"encrypt {site.copy('forked')}", stdin=SECRET)
+
+
+def test_a_redo_keeps_a_removed_copy_away_and_the_removal_of_a_partner_names_what_is_left(own_partners):
+    shop, bank = own_partners.shop, own_partners.bank
+    prepare_backups(bank, "dr")
+    site = PublicationSite(own_partners)
+    sealed = {name: site.share(name) for name in ("removed", "disabled")}
+    back_up(bank, "dr")
+    site.subscriber(f"subscription remove {site.copy('removed')} --even-if-used")
+    site.subscriber(f"key disable {site.copy('disabled')}")
+    site.subscriber("audit export dr --jurisdiction EU --file dr.jsonl")
+
+    lose(bank, *BANK_NODES)
+    bank.claviger("local", "up", "--topology", "topology.yaml", "--timeout", str(PATIENCE_SECONDS))
+    restored = bank.claviger(*release(bank, BANK_NODES[0], "dr"), "--redo", "--audit", "dr.jsonl", "--yes")
+
+    assert "NOT REPEATED" not in restored.stderr
+    assert site.await_subscription("disabled", lambda row: row["state"] == "live")["disabledHere"]
+    row = site.subscriptions()["removed"]
+    assert (row["state"], row["versions"]) == ("removed", [])
+    assert "is removed" in refusal(bank, f"decrypt {site.copy('removed')}", stdin=sealed["removed"])
+
+    assert "the copies of 1 key from shop stop" in bank.claviger("partner", "remove", "dr", "shop").stderr
+    wait_for("the doctor warns", lambda: "partner shop: was removed" in bank.claviger("doctor", check=False).text)
+    assert "bank may still have 2 keys" in shop.claviger("partner", "remove", "eu", "bank").stderr
+    assert site.publication("disabled")["state"] == "partner removed"

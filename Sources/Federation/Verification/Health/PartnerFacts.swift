@@ -23,7 +23,7 @@ package struct PartnerFacts: Sendable {
 
     /// What is the matter with a subscription to a key of the partner.
     package enum SubscriptionCondition: Sendable, CaseIterable {
-        case unanswered, leaseEnded, withheld, diverged, notRenewed, lost, endedByOwner
+        case unanswered, leaseEnded, withheld, diverged, notRenewed, ownerRemoved, lost, endedByOwner
     }
 
     package let name: String
@@ -80,8 +80,9 @@ extension Diagnosis {
         }
         return (
             .warning, "has not renewed its lease of \(keys(overdue.count)), and \(firstEnd(first, now: now))",
-            "ask the partner to check its link to this placement; until its lease ends, it learns of no disabling, and "
-                + "rotations wait for it; 'claviger publication list \(placement)' names the keys"
+            "ask the partner what 'claviger subscription list' shows there; until its lease ends, rotations wait for "
+                + "it, and without a link it learns of no disabling; 'claviger publication list \(placement)' names "
+                + "the keys"
         )
     }
 
@@ -158,7 +159,8 @@ extension Diagnosis {
         case .leaseEnded:
             (
                 .failure, "the lease of \(keys) has ended, so the copies serve no requests",
-                "\(cause), and repair the link within seven days of the lease's end: then the copies are wiped"
+                "\(cause); repair the link, or have the owner publish the keys again, within seven days of the "
+                    + "lease's end: then the copies are wiped"
             )
         case .withheld:
             (
@@ -175,6 +177,11 @@ extension Diagnosis {
             (
                 .warning, "no longer gives leases for \(keys), so the copies will stop",
                 "\(cause), and ask the owner to publish the keys again"
+            )
+        case .ownerRemoved:
+            (
+                .warning, "was removed, so the copies of \(keys) will stop with their lease",
+                "add the owner again with 'claviger partner add', or re-encrypt the data and \(remove)"
             )
         case .lost:
             (.warning, "there is no copy of \(keys), and none will come", "\(cause); subscribe again, or \(remove)")

@@ -33,7 +33,8 @@ extension KeyStateMachine {
         let all = subscriptions(in: &table)
         let earlier = all.first { $0.cluster == site.cluster && $0.source == source }
         if let earlier, earlier.wipe == nil || earlier.name != name && !earlier.isRemoved {
-            throw Refusal(.alreadySubscribed, .key(source), .key(earlier.name))
+            // The other subscription may be that of a tenant whose names the caller must not see.
+            throw Refusal(.alreadySubscribed, .key(source))
         }
         if earlier?.name != name, let other = subscription(name, in: &table) {
             throw other.isRemoved ? Refusal(.wipeStillReported, .key(name)) : Refusal(.keyExists, .key(name))

@@ -124,7 +124,7 @@ enum RefusalWording {
             "version {0} of the key {1} waits until the partner {2} has it, or until that partner's lease ends",
         .partnerSilent: "the partner {0} has not reported lately whether it uses version {1} of the key {2}",
         .noOpenPartnerWipe:
-            "no wipe of the partner {0} is open: only a destroyed version or a publication that has ended has one",
+            "no wipe of the partner {0} is open: only a destroyed version or a revoked publication has one",
         .malformedPull: "the request or the answer of a pull is malformed",
         .pullOvertaken: "the key or the subscription has changed during the pull: the next pull repeats it",
         .keyIsCopy: """
@@ -138,8 +138,10 @@ enum RefusalWording {
         .noSuchSubscription: "there is no subscription {0}",
         .sourceOutsidePartner:
             "the partner {0} stands for its placement {1}, so only a key of that placement can be subscribed to",
-        .alreadySubscribed:
-            "the placement has a subscription to {0} already, under the name {1}: use or remove that one",
+        .alreadySubscribed: """
+        the placement has a subscription to {0} already, and can have only one: use or remove the one that \
+        `claviger subscription list` shows to its tenant
+        """,
         .wipeStillReported: """
         the removed subscription {0} has yet to report its wipe to its owner: choose another name, or remove it \
         again without its report

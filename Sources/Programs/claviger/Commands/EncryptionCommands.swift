@@ -108,6 +108,12 @@ extension CryptoCommands {
                 } catch let error as ClientError where name == nil && error.message.hasPrefix("no such placement") {
                     throw ClientError(
                         error.code, error.message + ". For a partner's ciphertext, name the copy of its key")
+                } catch let error as ClientError where error.code == .ciphertextRejected {
+                    guard let state = await KeyCopy.stateOfMissingCopy(key.name, for: ciphertext, by: $0) else {
+                        throw error
+                    }
+                    throw ClientError(
+                        error.code, "\(error.message). The subscription \(key.name) is \(state), and has no copy")
                 }
             }
         }

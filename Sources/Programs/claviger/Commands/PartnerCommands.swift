@@ -140,12 +140,37 @@ struct PartnerCommand: ParsableCommand {
         @OptionGroup var partner: Name
 
         func run() async throws {
-            try await partner.federation.use(needing: feature) {
+            let warnings = try await partner.federation.use(needing: feature) {
                 try await $0.removePartner(partner.name, from: partner.placement)
+                return await self.warnings(by: $0)
             }
             try partner.federation.output.item(
                 ["placement": partner.placement, "removed": partner.name],
                 text: "\(partner.placement): \(partner.name) is no longer a partner")
+            for warning in warnings { Console.complain("WARNING: \(warning)") }
+        }
+
+        /// What the removal leaves unfinished, as far as the caller may list it. A removal never waits for that.
+        private func warnings(by client: FailoverClient) async -> [String] {
+            let (name, placement) = (partner.name, partner.placement)
+            let publications = (try? await client.publications(in: placement)) ?? []
+            let subscriptions = (try? await client.subscriptions(in: placement)) ?? []
+            let unwiped = publications.count {
+                $0.partner == name && $0.delivered.count > $0.declaredWipes.count + $0.attestedWipes.count
+            }
+            let copies = subscriptions.count { $0.partner == name && !$0.versions.isEmpty }
+            var warnings: [String] = []
+            if unwiped > 0 {
+                warnings.append(
+                    "\(name) may still have \(unwiped.counted("key")), and now learns of no disabling or revocation "
+                        + "before its lease ends: see `claviger publication list \(placement)`")
+            }
+            if copies > 0 {
+                warnings.append(
+                    "the copies of \(copies.counted("key")) from \(name) stop with their lease, and are wiped seven "
+                        + "days later, unless you add it again: see `claviger subscription list \(placement)`")
+            }
+            return warnings
         }
     }
 }

@@ -67,10 +67,10 @@ struct PublicationCommand: ParsableCommand {
             try target.key.federation.output.item(
                 row,
                 text: """
-                    \(row.key) is published to \(row.partner) for \(row.actions.joined(separator: ", ")), with a lease \
-                    of \(lease)
-                    Nothing leaves until the partner runs `claviger subscription create NAME --partner NAME --from \
-                    \(row.key)`.
+                    \(row.key) is published to \(row.partner) for \(row.actions.publishedText()), with a lease of \
+                    \(lease)
+                    The key leaves once the partner has subscribed with `claviger subscription create NAME --partner \
+                    NAME --from \(row.key)`.
                     """)
             warn()
         }
@@ -144,8 +144,8 @@ extension PartnerCommand {
             commandName: "attest-wipe",
             abstract: "Attests that a partner has wiped its copies, if it cannot report that.",
             discussion: """
-                It covers the versions that are destroyed here, and all versions of a publication that has ended. \
-                Receipts then name you instead of the partner.
+                It covers the versions that are destroyed here, and all versions of a revoked publication. Receipts \
+                then name you instead of the partner.
                 """)
 
         @OptionGroup var partner: Name

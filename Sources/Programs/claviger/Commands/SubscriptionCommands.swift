@@ -35,11 +35,13 @@ struct SubscriptionCommand: ParsableCommand {
                     try await $0.subscribe(copy.name, to: from, of: partner)
                 })
             try copy.federation.output.item(row, text: Output.table(SubscriptionRow.columns, of: [row]))
-            guard row.state != Subscription.State.live.rawValue else { return }
-            let cause = Self.causes[Subscription.State(rawValue: row.state) ?? .waiting]
-            Console.complain(
-                "WARNING: the subscription exists, but has no usable copy: "
-                    + (cause ?? row.lastError ?? "the first pull has not brought one yet"))
+            let state = Subscription.State(rawValue: row.state) ?? .waiting
+            guard state != .live else { return }
+            let cause = Self.causes[state] ?? row.lastError ?? "the first pull has not brought one yet"
+            guard [.waiting, .unpublished, .withheld].contains(state) else {
+                throw CommandFailure("the subscription exists, but will get no copy: \(cause)")
+            }
+            Console.complain("WARNING: the subscription exists, but has no usable copy: \(cause)")
         }
 
         private static let causes: [Subscription.State: String] = [
@@ -92,7 +94,7 @@ struct SubscriptionCommand: ParsableCommand {
             let report = withoutReport ? "" : "\nIt stays in the list until its owner has recorded the wipe."
             try copy.federation.output.item(
                 ["removed": copy.name],
-                text: "the subscription \(copy.name) is removed, and its copy is destroyed" + report)
+                text: "the subscription \(copy.name) is removed, and any copy is destroyed" + report)
         }
     }
 }

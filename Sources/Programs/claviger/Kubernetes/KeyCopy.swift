@@ -22,6 +22,16 @@ struct KeyCopy: Sendable {
         }
     }
 
+    /// The state of the subscription `name` if it has no material, and the ciphertext is of another placement. A node
+    /// does not say that in its refusal, because the caller may have no right to the name.
+    static func stateOfMissingCopy(_ name: String, for ciphertext: [UInt8], by client: FailoverClient) async -> String?
+    {
+        guard let own = CiphertextRoute.placement(ofKey: name),
+            CiphertextRoute.placement(ofCiphertext: ciphertext) ?? own != own
+        else { return nil }
+        return try? await client.subscriptions(in: name).first { $0.name == name && $0.versions.isEmpty }?.state
+    }
+
     /// Whether this is the key that a ciphertext's header names.
     func isKey(_ keyID: [UInt8], of placement: String) -> Bool {
         subscription.keyID.elementsEqual(keyID) && CiphertextRoute.placement(ofKey: subscription.source) == placement

@@ -50,7 +50,7 @@ package struct KeyRow: Encodable {
         var text: String {
             """
             copy of     \(source), from partner \(partner)
-            actions     \(actions.joined(separator: ", "))
+            actions     \(actions.publishedText())
             lease ends  \(leaseEnds ?? "-")
             """
         }

@@ -131,7 +131,8 @@ package struct ReceiptRow: Encodable {
 
     private var progress: String {
         guard let broughtBack else { return destruction }
-        let note = "destroyed \(destroyedBeforeRestore ?? "earlier"), and BROUGHT BACK by a restore \(broughtBack)"
+        let cause = copyFrom == nil ? "a restore" : "a new subscription"
+        let note = "destroyed \(destroyedBeforeRestore ?? "earlier"), and BROUGHT BACK by \(cause) \(broughtBack)"
         guard unusableHereSince == nil else { return "\(destruction)\n\nbefore this, the version was \(note)" }
         return "\(name), version \(version), exists: it was \(note)\nearlier receipts for it are void"
     }

@@ -1,5 +1,6 @@
 import Bytes
 package import ClientAPI
+import KeyModel
 
 /// A publication as commands and the console show it.
 package struct PublicationRow: Encodable, Sendable {
@@ -58,7 +59,8 @@ package struct PublicationRow: Encodable, Sendable {
 
     package static let columns: [Column<PublicationRow>] = [
         Column("key") { $0.key }, Column("partner") { $0.partner }, Column("state") { $0.state },
-        Column("actions") { $0.actions.joined(separator: ",") }, Column("delivered") { $0.deliveredVersions.rangeText },
+        Column("actions") { $0.actions.publishedText(separator: ",") },
+        Column("delivered") { $0.deliveredVersions.rangeText },
         Column("confirmed") { $0.confirmedVersions.rangeText }, Column("last pull") { $0.lastPull ?? "-" },
         Column("lease ends") { $0.leaseEnds ?? "-" }, Column("notes") { $0.notes },
     ]
@@ -69,6 +71,14 @@ package struct PublicationRow: Encodable, Sendable {
         if let awaitedVersion { notes.append("version \(awaitedVersion) waits for the partner") }
         if needsRotation { notes.append("the partner has the version that encrypts") }
         return notes.joined(separator: "; ")
+    }
+}
+
+extension [String] {
+    /// The actions of a publication, or `use` if they are all that can be published.
+    package func publishedText(separator: String = ", ") -> String {
+        let areAll = self == PublicationTerms.publishableActions.map(\.rawValue)
+        return areAll ? ActionGroup.use.rawValue : joined(separator: separator)
     }
 }
 

@@ -41,7 +41,8 @@ package struct SubscriptionRow: Encodable, Sendable {
 
     package static let columns: [Column<SubscriptionRow>] = [
         Column("name") { $0.name }, Column("partner") { $0.partner }, Column("source") { $0.source },
-        Column("state") { $0.state }, Column("actions") { $0.actions.joined(separator: ",").unlessEmpty ?? "-" },
+        Column("state") { $0.state },
+        Column("actions") { $0.actions.publishedText(separator: ",").unlessEmpty ?? "-" },
         Column("versions") { $0.versions.rangeText }, Column("last pull") { $0.lastPull ?? "-" },
         Column("lease ends") { $0.leaseEnds ?? "-" }, Column("notes") { $0.notes },
     ]

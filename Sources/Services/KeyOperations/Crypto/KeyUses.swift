@@ -152,7 +152,10 @@ package final class KeyUses: Sendable {
             }
             let verb = use == .protect ? "protect data" : call.action == .decrypt ? "open data" : "be used"
             let isUndelivered = key.origin != nil && version?.wrapped == nil && version?.state.isEnding != true
-            let why = isUndelivered ? Self.undelivered : obstacle?.message ?? ""
+            var why = isUndelivered ? Self.undelivered : obstacle?.message ?? ""
+            if key.origin != nil, let subscription = admitted.runtime.view.subscription(named: key.name)?.subscription {
+                why += subscription.restriction.map { ". It is a copy, and \($0)" } ?? ""
+            }
             let reason = obstacle.map { KMSError.Reason($0) } ?? .versionUnknown
             throw KMSError(reason: reason, "version \(number) of the key may not \(verb) now: \(why)")
         }

@@ -7,6 +7,8 @@ package struct PublicationStatus: Sendable {
     package let publication: Publication
     /// Whether the placement's rule has ceased to allow the partner.
     package let isWithheld: Bool
+    /// Whether the partner's name stands for nothing now, or for another placement.
+    private let isPartnerRemoved: Bool
     /// In milliseconds since 1970; zero if no holder remembers one.
     package let lastPull: Int64
 
@@ -14,7 +16,9 @@ package struct PublicationStatus: Sendable {
         self.key = key
         self.publication = publication
         self.lastPull = lastPull
-        let site = view.partner(named: publication.partner)?.site ?? publication.site
+        let present = view.partner(named: publication.partner)?.site
+        isPartnerRemoved = present?.isSamePlacement(as: publication.site) != true
+        let site = present ?? publication.site
         let obstacle = view.placement.flatMap { site.obstacle(toKeysOf: $0.placement, partner: publication.partner) }
         isWithheld = obstacle != nil
     }
@@ -22,6 +26,7 @@ package struct PublicationStatus: Sendable {
     /// The word that lists show.
     package var state: String {
         switch publication.state {
+        case .active where isPartnerRemoved: "partner removed"
         case .active: isWithheld ? "withheld" : "active"
         case .revoked: "revoked"
         case .interrupted: "interrupted"

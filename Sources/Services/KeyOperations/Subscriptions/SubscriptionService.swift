@@ -82,7 +82,7 @@ package struct SubscriptionService: Sendable {
                 guard silent.isEmpty else { throw KMSError.usageUnknown(atHolders: silent) }
             }
             do throws(KMSError) {
-                // Without the key's ID a redo leaves the record alone, and does not destroy a later copy with that ID.
+                // The record has no key ID, because a later copy gets the same one. A redo goes by the name.
                 let written = try await core.propose(
                     .unsubscribe(name, evenIfUsed: evenIfUsed, reportsWipe: reportsWipe), at: runtime,
                     idempotencyKey: idempotencyKey, call: &call)
@@ -133,8 +133,21 @@ package struct SubscriptionService: Sendable {
 }
 
 extension Subscription {
+    /// What keeps the copy from serving in full, for a caller whose use is refused; nil if its states alone decide.
+    var restriction: String? {
+        switch wipe?.cause {
+        case .revoked: "the partner \(partner) has revoked its publication"
+        case .destroyed: "the partner \(partner) has destroyed its key"
+        case .lapsed: "it was wiped seven days after its lease: subscribe again"
+        case .removed, .keyExists: nil
+        case nil where ownerStatus == .withheld: "the partner \(partner) withholds its key: ask that partner"
+        case nil where isDisabledByOwner: "the partner \(partner) has disabled its key: ask that partner"
+        case nil: hasDiverged ? "its versions differ from the owner's: see `claviger subscription list`" : nil
+        }
+    }
+
     /// Why the placement's present row of the partner is not that of the key's owner; nil if it is.
-    func obstacle(toPullFrom row: Partner?) -> String? {
+    package func obstacle(toPullFrom row: Partner?) -> String? {
         guard let site = row?.site else {
             return "\(partner) is no longer a partner with a placement: run `claviger partner add` with its file"
         }

@@ -135,7 +135,12 @@ extension NodeCore {
         }
         if found == nil, retriesIfAbsent { call.retryAfterQuorumRead(of: runtime.name) }
         try authorize(AccessTarget(name, tags: found?.tags ?? []), context: context, call: &call)
-        guard let key = found else { throw KMSError.noKey(name) }
+        guard let key = found else {
+            guard runtime.view.subscription(named: name) != nil else { throw KMSError.noKey(name) }
+            throw KMSError(
+                reason: .notFound(.key),
+                "there is no key \(name), because its subscription has no copy: see `claviger subscription list`")
+        }
         if call.record.keyID.isEmpty { call.record.keyID = key.id.bytes }
         return key
     }

@@ -413,7 +413,7 @@ enum PinnedRefusals {
         2570 actionNotPublished(key,name,names) permissionDenied
         2571 noSuchSubscription(key) keyNotFound
         2572 sourceOutsidePartner(name,placement) invalidRequest
-        2573 alreadySubscribed(key,key) alreadyExists
+        2573 alreadySubscribed(key) alreadyExists
         2574 wipeStillReported(key) alreadyExists
         2575 tooManySubscriptions(count) quotaExceeded
         """

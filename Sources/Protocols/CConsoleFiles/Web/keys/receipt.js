@@ -57,7 +57,7 @@ function describe(receipt) {
     broughtBack &&
     notice(
       "warning",
-      `A restore brought this version back at ${timestamp(broughtBack)}`,
+      `${receipt.copyFrom ? "A new subscription" : "A restore"} brought this version back at ${timestamp(broughtBack)}`,
       `It had been destroyed ${destroyedBeforeRestore ? `at ${timestamp(destroyedBeforeRestore)}` : "earlier"}. Earlier receipts for it are void.`,
     );
   const dates = facts([

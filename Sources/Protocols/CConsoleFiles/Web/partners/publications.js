@@ -30,7 +30,13 @@ import { absent, moment } from "../lib/values.js";
 /** @typedef {{rows: Publication[], warnings: string[]}} Publications */
 
 /** @type {Record<string, import("../lib/ui.js").Tone>} */
-const TONES = { active: "good", withheld: "warning", interrupted: "warning", revoked: "lock" };
+const TONES = {
+  active: "good",
+  withheld: "warning",
+  "partner removed": "warning",
+  interrupted: "warning",
+  revoked: "lock",
+};
 
 /** @param {Publication} row */
 function state({ state, awaitedVersion, needsRotation }) {
