@@ -29,12 +29,9 @@ extension SimulatedPartnership {
         if case .backup = body { history.isPartnerForbidden = nil }
         if case .publication(.attestWipe) = body { note(.partnerWipeAttested) }
         guard let key, key.name.key.hasPrefix(Self.keyPrefix) else { return }
-        for version in key.versions where version.state == .destroyed {
-            history.destroyedByOwner.insert(VersionIdentity(version, of: key))
-        }
+        noteEndings(in: key)
         guard let publication = key.publication(to: subscriber.name) else { return }
         switch body {
-        case .publication(.revoke): history.revoked.insert(key.id)
         case .publication(.recordDelivery(let delivery)) where delivery.grantsLease:
             require(
                 history.isPartnerForbidden != true && publication.state == .active, "I64",
@@ -49,14 +46,30 @@ extension SimulatedPartnership {
         }
     }
 
+    /// Takes in what a committed row of the owner says is destroyed or revoked.
+    func noteEndings(in key: Key) {
+        for version in key.versions where version.state == .destroyed {
+            history.destroyedByOwner.insert(VersionIdentity(version, of: key))
+        }
+        if key.publication(to: subscriber.name)?.state == .revoked { history.revoked.insert(key.id) }
+    }
+
     /// I64: no version leaves before its delivery is committed.
     func checkDeparture(of version: VersionIdentity) {
         note(.versionDelivered)
         history.departed.insert(version)
         history.forgotten.remove(version)
         let row = owner.view?.key(version.key)?.key.version(version.number)
+        // A node that halts or dies in the turn in which it applies an entry shows no rows with that entry.
+        let isInUnshownEntry = { [self] in
+            guard let known = owner.known else { return false }
+            return known.outcomes.contains { index, outcome in
+                guard index > known.wraps.checked.index, case .key(.updated(let key)) = outcome else { return false }
+                return key.id == version.key && key.version(version.number)?.delivery(to: subscriber.name) != nil
+            }
+        }
         require(
-            row?.delivery(to: subscriber.name) != nil, "I64",
+            row?.delivery(to: subscriber.name) != nil || isInUnshownEntry(), "I64",
             "version \(version.number) of \(version.key) leaves, and no entry has recorded its delivery")
     }
 

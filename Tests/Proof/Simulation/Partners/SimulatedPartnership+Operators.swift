@@ -24,7 +24,7 @@ extension SimulatedPartnership {
         guard !owner.federation.target.isUpgrading, let holder = owner.anyHolder() else { return }
         if let body = preparation(in: holder.view) {
             propose(body, as: "admin", at: holder, of: owner)
-        } else if let body = isTroubled ? nextChange(at: holder) : nextRepair(in: holder.view) {
+        } else if let body = isTroubled ? nextChange(at: holder) : nextRepair(in: holder.view), !isOverloaded(owner) {
             owner.federation.request(body, of: owner.group, at: holder.node)
         }
     }
@@ -43,6 +43,7 @@ extension SimulatedPartnership {
             let vote = SymbolicVerifier().vote(on: waiting.id, approves: true, by: Self.approver.publicKey)
             return .access(.vote(request: waiting.id, vote))
         }
+        if waiting == nil, let rejection = rejectionForRoom(in: view) { return rejection }
         let isAllowed = view.partner(named: subscriber.name)?.operatedUnder.contains(Self.forbiddenLaw) == false
         let living = sharedKeys(in: view).filter { !$0.versions.allSatisfy(\.state.isEnding) }
         let unpublished = living.first { $0.publication(to: subscriber.name)?.state != .active }
@@ -61,6 +62,21 @@ extension SimulatedPartnership {
         approvers.members = [Self.approver]
         approvers.required = 1
         return .access(.setApprovers(approvers))
+    }
+
+    /// Other operators never come back for their approval. Their requests can leave no room for the one that removes
+    /// the approvers.
+    private func rejectionForRoom(in view: KeyView) -> KeyCommand.Body? {
+        let open = view.approvalRequests.filter { $0.state(under: view.approvers) != .rejected }
+        guard isLongAfterFaults(at: owner), open.count >= ApprovalRequest.most,
+            let request = open.last(where: { !$0.requester.hasPrefix(Self.requester) })
+        else { return nil }
+        let vote = SymbolicVerifier().vote(on: request.id, approves: false, by: Self.approver.publicKey)
+        return .access(.vote(request: request.id, vote))
+    }
+
+    func isLongAfterFaults(at side: Side) -> Bool {
+        !isTroubled && now > side.federation.healingSince + 10_000_000_000
     }
 
     /// An approval is for one command, so the terms change only every few seconds.

@@ -99,6 +99,8 @@ extension SimulatedPartnership {
         guard canAnswer(holder), let wrapper = owner.federation.wrapper(at: holder.node, owner.group) else { return }
         let response = responder.response(after: outcome, in: holder.view, now: holder.node.clock.date(now))
         require((try? response.answer.check()) != nil, "I70", "the owner has made a malformed answer")
+        // A holder that has halted may have rows whose entries are not followed yet.
+        if let key = response.key { noteEndings(in: key) }
         if outcome?.key == nil, responder.delivery?.versions.isEmpty == false { note(.deliveryNotRecorded) }
         var material: [(version: VersionIdentity, key: SymbolicKey)] = []
         for version in response.versions {
@@ -150,11 +152,21 @@ extension SimulatedPartnership {
         // The entry may be applied within this turn, so the caller first gets its payload.
         after(0) { [unowned self] in
             guard holder.exists, holder.node.condition == .running else { return }
+            guard !isOverloaded(side) else { return next(nil) }
             let purpose = SimulatedFederation.Purpose.recovery { [unowned self] applied in
                 after(0) { next(applied?.outcome as? CommandOutcome) }
             }
             side.federation.submit(payload, to: side.group, at: holder.node, for: purpose)
         }
         return payload
+    }
+
+    /// Whether the group still has a long queue well after the faults. Simulated partners wait for no answer, and can
+    /// propose more than a group with narrow limits commits.
+    func isOverloaded(_ side: Side) -> Bool {
+        guard isLongAfterFaults(at: side),
+            let leader = side.federation.leader(of: side.group), let status = leader.published(of: side.group)
+        else { return false }
+        return leader.lastPosition(of: side.group).index.rawValue > status.applied.rawValue + 8
     }
 }
