@@ -116,5 +116,6 @@ def test_our_own_callers_are_admitted_alike_with_and_without_partners(federation
     for identity in accepted.values():
         assert supplier.name in federation.claviger("partner", "list", "eu", "--identity", str(identity), *at_node).text
 
-    refused = supplier.add("eu", chains.intermediate(), options=["--trust-domain", supplier.domain, *at_node], check=False)
+    options = ["--trust-domain", supplier.domain, *at_node]
+    refused = supplier.add("eu", chains.intermediate(), options=options, check=False)
     assert "was issued by one there" in refused.stderr
