@@ -38,6 +38,7 @@ package struct PartnerIndexRow: Hashable, Sendable {
 
     package var body: [UInt8] { [Self.format] + partner.utf8 }
 
+    /// The row for one of a partner's `indexNames`.
     package static func id(named name: String) -> ResourceID {
         ResourceID(kind: .partnerIndex, tenant: nil, name: name)
     }
@@ -47,6 +48,7 @@ package struct PartnerIndexRow: Hashable, Sendable {
 
 /// Finds partners among the rows of a placement. `read` gives a resource of a table, a view or a transaction.
 extension Partner {
+    /// The row of the partner with this name.
     package static func id(named name: String) -> ResourceID { ResourceID(kind: .partner, tenant: nil, name: name) }
 
     /// The partner with the authorities that count.

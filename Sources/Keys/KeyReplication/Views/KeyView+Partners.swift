@@ -7,8 +7,10 @@ extension KeyView {
         resources(.all(.partner), limit: .max).compactMap { partner(named: $0.id.name) }
     }
 
+    /// Nil if the placement has no partner of this name.
     package func partner(named name: String) -> Partner? { Partner.named(name, read: resource) }
 
+    /// The one partner that has this trust domain.
     package func partner(ofTrustDomain trustDomain: String) -> Partner? {
         Partner.of(trustDomain: trustDomain, read: resource)
     }

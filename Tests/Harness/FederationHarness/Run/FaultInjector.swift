@@ -193,17 +193,20 @@ package final class FaultInjector: Sendable {
             let given = try await system.pull(
                 placement: placement, from: nodes, ciphertexts: loads.ciphertexts(of: placement))
             recorder.change { $0.leaks += given }
-        case .doctor(let checks, let isOfPartner):
-            let asked = system.now
-            // A node that was told to end may still be draining.
-            try await line.perform(on: state.withLock { $0.down.sorted() }) {}
-            guard let patient = isOfPartner ? system.partner : system else { throw TestFailure("there is no partner") }
-            try await patient.consultDoctor(expecting: checks, since: asked)
+        case .doctor(let checks, let isOfPartner): try await consultDoctor(expecting: checks, ofPartner: isOfPartner)
         case .drill(_, let hold, let killsCommand):
             try await system.drill(system.region(of: nodes.first ?? ""), hold: hold, killsCommand: killsCommand)
         case .change(let change): try await carryOut(change)
         }
         return {}
+    }
+
+    private func consultDoctor(expecting checks: [String], ofPartner isOfPartner: Bool) async throws {
+        let asked = system.now
+        // A node that was told to end may still be draining.
+        try await line.perform(on: state.withLock { $0.down.sorted() }) {}
+        guard let patient = isOfPartner ? system.partner : system else { throw TestFailure("there is no partner") }
+        try await patient.consultDoctor(expecting: checks, since: asked)
     }
 
     private func carryOut(_ change: FederationChange) async throws {
