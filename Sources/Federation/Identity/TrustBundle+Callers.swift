@@ -8,9 +8,9 @@ extension TrustBundle {
         await path(ofClient: leaf, through: intermediates)?.key
     }
 
-    /// As above, with the scope that the authority and the intermediates leave.
+    /// As above, with the keys of the intermediates on the path, and the scope that they and the authority leave.
     package func path(ofClient leaf: [UInt8], through intermediates: [[UInt8]]) async
-        -> (key: String, scope: AuthorityScope)?
+        -> (key: String, intermediates: [String], scope: AuthorityScope)?
     {
         guard let leaf = try? Certificate(derEncoded: leaf) else { return nil }
         var verifier = Verifier(rootCertificates: CertificateStore(certificates)) {
@@ -22,7 +22,29 @@ extension TrustBundle {
         guard case .validCertificate(let path) = result else { return nil }
         let key = KeyFingerprint.of(path.root.publicKey)
         let scopes = anchors.filter { $0.key == key }.map(\.scope) + path.dropFirst().map(AuthorityScope.init)
-        return (key, scopes.reduce(.federation) { $0.narrowed(by: $1) })
+        let between = path.dropFirst().dropLast().map { KeyFingerprint.of($0.publicKey) }
+        return (key, between, scopes.reduce(.federation) { $0.narrowed(by: $1) })
+    }
+}
+
+extension TrustBundle.Anchor {
+    /// Why `path(ofClient:through:)` finds no path to this authority at any time; nil if it can find one.
+    package var obstacleToClients: String? {
+        let known = RFC5280Policy().verifyingCriticalExtensions + ClientUsePolicy().verifyingCriticalExtensions
+        if let unknown = certificate.extensions.first(where: { $0.critical && !known.contains($0.oid) }) {
+            return "its critical extension \(unknown.oid) is not supported"
+        }
+        guard (try? ClientUsePolicy.maySignCertificates(certificate)) == true else {
+            return "it may not sign certificates"
+        }
+        guard let constraints = try? certificate.extensions.nameConstraints else { return nil }
+        let isSupported = (constraints.permittedSubtrees + constraints.excludedSubtrees).allSatisfy { name in
+            switch name {
+            case .dnsName, .ipAddress, .uniformResourceIdentifier: true
+            default: false
+            }
+        }
+        return isSupported ? nil : "only name constraints on URIs, DNS names and IP addresses are supported"
     }
 }
 
@@ -43,7 +65,7 @@ private struct ClientUsePolicy: VerifierPolicy {
         try certificate.extensions.extendedKeyUsage?.contains(.clientAuth) ?? true
     }
 
-    private static func maySignCertificates(_ certificate: Certificate) throws -> Bool {
+    static func maySignCertificates(_ certificate: Certificate) throws -> Bool {
         try certificate.isAuthority && certificate.extensions.keyUsage?.keyCertSign ?? true
     }
 }

@@ -55,7 +55,8 @@ package final class PartnerAdmission: Sendable {
             let region = known.partner.region(ofNode: identity.uri)
             guard path.scope.problem(vouchingFor: identity.uri, jurisdictions: { _ in region?.jurisdictions }) == nil
             else { continue }
-            keys.insert(path.key)
+            // The revocation of an intermediate must reach its callers too.
+            keys.formUnion([path.key] + path.intermediates)
             if let jurisdiction = path.scope.jurisdiction { jurisdictions.insert(jurisdiction) }
         }
         guard !keys.isEmpty, jurisdictions.count <= 1 else { return nil }
