@@ -143,6 +143,7 @@ def test_wrong_options_are_explained_and_write_nothing(machine: Federation) -> N
         ([KEY, "--socket-dir=etc/run"], "separate folders"),
         ([KEY, f"--socket-dir=/{'a' * 100}"], "more than 107 bytes"),
         ([KEY, "--identity=admin"], "takes no --identity"),
+        ([KEY, "--trust=shop.partner"], "takes no --trust"),
     ]:
         result = setup(machine, *options, check=False)
         assert (result.code, message in result.stderr) == (2, True), (options, result.stderr)

@@ -8,7 +8,10 @@ extension TrustBundle {
     /// Reads certificates in DER.
     package init(der certificates: [[UInt8]]) throws(LocatedError) {
         guard let parsed = try? certificates.map({ try Certificate(derEncoded: $0) }) else {
-            throw LocatedError("", "the certificate of an authority cannot be read")
+            throw LocatedError(
+                "",
+                "the certificate of an authority cannot be read: it must be in X.509, with an RSA key of at least "
+                    + "2,048 bits, or a key of P-256, P-384, P-521 or Ed25519")
         }
         self.init(parsed)
     }
@@ -35,6 +38,20 @@ extension TrustBundle {
         }
         if let end = anchors.map(\.ends).max(), end <= now {
             throw LocatedError("", "the last of the authorities expired on \(end.timestampText): ask for current ones")
+        }
+        if let start = anchors.filter({ $0.ends > now }).map(\.certificate.notValidBefore).min(), start > now {
+            throw LocatedError(
+                "",
+                "none of the authorities is valid before \(start.timestampText), and this node's clock shows "
+                    + "\(now.timestampText): ask for a file that also has the present one")
+        }
+    }
+
+    /// The first time from `now` on at which none of these certificates is valid. They are in DER.
+    package static func firstGap(in certificates: [[UInt8]], from now: Date) -> Date {
+        let parsed = certificates.compactMap { try? Certificate(derEncoded: $0) }
+        return parsed.sorted { $0.notValidBefore < $1.notValidBefore }.reduce(now) { end, next in
+            next.notValidBefore <= end ? max(end, next.notValidAfter) : end
         }
     }
 

@@ -176,7 +176,8 @@ extension Node {
         if isConfirmed == true, record.restoreRefusal == nil {
             facts.backups = BackupFacts(runtime.view, generation: record.generation)
             facts.heldDestructions = runtime.view.keysWithHeldDestruction
-            facts.partners = PartnerFacts.all(in: runtime.view, rule: record.placement, now: Self.wallClock())
+            facts.partners = PartnerFacts.all(
+                in: runtime.view, rule: record.placement, revocations: core.access.revocations, now: Self.wallClock())
         }
         return facts
     }

@@ -105,9 +105,10 @@ final class Node: Sendable {
                 settings, federation: federation, runner: runner, certificateEnd: certificateEnd, reporter: reporter))
         partners = PartnerAdmission(trustDomain: expected.trustDomain, core: core)
         let api = Self.api(settings, under: silence, admitting: partners)
+        let refusals = RefusalLog(logger: logger)
         server = UnaryServer(
             services: Self.services(handlers, crypto: keys.crypto, core: core, runner: runner, reporter: reporter),
-            configuration: api, group: loops, onRefusal: { [log = RefusalLog(logger: logger)] in log.tell($0) })
+            configuration: api, group: loops, onRefusal: { [partners] in refusals.tell(partners.explained($0)) })
         endpoints = AssignedEndpoints(
             of: settings.node, directory: controllers.directory, network: network, server: server, logger: logger)
         http = try NodeHTTP(

@@ -9,3 +9,12 @@ extension PartnerAdmission: ChainVerifier {
         claviger_trusts_client(chain, chain.count, anchors, anchors.count)
     }
 }
+
+extension PartnerAdmission {
+    /// A refusal that names only ca.pem would invite the operator to put a partner's authority there.
+    func explained(_ failure: ConnectionFailure) -> ConnectionFailure {
+        guard case .authorityUnknown = failure.cause, isInUse else { return failure }
+        let reason = "\(failure.cause), and no partner vouches for it: see 'claviger partner list'"
+        return ConnectionFailure(address: failure.address, cause: .notAdmitted(reason: reason))
+    }
+}

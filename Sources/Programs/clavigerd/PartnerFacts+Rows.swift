@@ -1,4 +1,6 @@
 import Compliance
+import FoundationEssentials
+import Identity
 import KeyModel
 import KeyOperations
 import KeyReplication
@@ -12,12 +14,11 @@ extension PartnerFacts {
     private static let wipePatience = Milliseconds.hour
 
     /// By name. `now` is in milliseconds since 1970.
-    static func all(in view: KeyView, rule: Placement, now: Int64) -> [PartnerFacts] {
+    static func all(in view: KeyView, rule: Placement, revocations: [Revocation], now: Int64) -> [PartnerFacts] {
         var facts: [String: PartnerFacts] = [:]
         var sites: [String: PartnerSite] = [:]
         for partner in view.partners {
-            facts[partner.name, default: Self(partner.name)].authoritiesEnd =
-                partner.authorities.map(\.expiresAt).max() ?? 0
+            facts[partner.name, default: Self(partner.name)].authoritiesEnd = end(of: partner, revocations, now: now)
             sites[partner.name] = partner.site
         }
         for key in view.publishedKeys {
@@ -35,6 +36,13 @@ extension PartnerFacts {
             facts[name, default: Self(name)].add(subscription, copy: copy, canPull: canPull, now: now)
         }
         return facts.values.sorted { $0.name < $1.name }
+    }
+
+    /// An authority that is revoked, or that begins after the others have ended, keeps no caller served.
+    private static func end(of partner: Partner, _ revocations: [Revocation], now: Int64) -> Int64 {
+        let certificates = partner.authorities.filter { !revocations.lists($0.key) }.map(\.certificate)
+        let gap = TrustBundle.firstGap(in: certificates, from: Date(timeIntervalSince1970: Double(now / 1000)))
+        return Int64(gap.timeIntervalSince1970) * 1000
     }
 
     private mutating func add(_ publication: Publication, of key: Key, isAllowed: Bool, now: Int64) {

@@ -27,7 +27,7 @@ package struct PartnerFacts: Sendable {
     }
 
     package let name: String
-    /// When the last of its authorities expires, or zero if it has none. Nil if the partner was removed.
+    /// From when on it has no authority that is valid and not revoked. Nil if the partner was removed.
     package var authoritiesEnd: Int64?
     /// Those of active publications.
     package var grantedLeases: [Lease] = []
@@ -68,7 +68,10 @@ extension Diagnosis {
     private static func judge(authoritiesEnd end: Int64, in placement: String, now: Int64) -> Judgement {
         let left = Span.between(now, end)
         let advice = "get the partner's current file, and repeat 'claviger partner add \(placement) NAME FILE'"
-        guard left > 0 else { return (.failure, "none of its authorities is valid, so it is refused", advice) }
+        guard left > 0 else {
+            let check = "compare 'claviger partner list \(placement) --output json' with 'claviger ca revoked'"
+            return (.failure, "none of its authorities is valid, so it is refused", "\(advice); \(check)")
+        }
         return (left < partnerNotice ? .warning : .ok, "its last authority expires in \(Span.text(left))", advice)
     }
 

@@ -83,6 +83,11 @@ extension KubernetesCommand {
             guard options.identity == nil else {
                 throw ValidationError("setup calls no node, so it takes no --identity; the plugin's is made in --out")
             }
+            guard options.trust == nil else {
+                throw ValidationError(
+                    "setup takes no --trust: specify your own --trust-domain and the other federation's nodes; "
+                        + "then copy the file into --out, and replace 'trustDomain' in plugin.yaml by 'trust'")
+            }
             // To the kernel, the largest number means that a file keeps its owner.
             guard apiServerUid < .max else { throw ValidationError("--api-server-uid: \(apiServerUid) is not a user") }
         }

@@ -2,6 +2,8 @@ import Administration
 import ArgumentParser
 import ClientAPI
 import Files
+import FoundationEssentials
+import Identity
 import ProgramSupport
 
 /// `claviger partner`
@@ -88,7 +90,12 @@ struct PartnerCommand: ParsableCommand {
             request.declaration = try declaration()
             request.operatedUnder = operatedUnder
             request.expectedFingerprint = fingerprint ?? ""
-            let reply = try await partner.federation.use(needing: feature) { try await $0.addPartner(request) }
+            let (reply, warnings) = try await partner.federation.use(needing: feature) { client in
+                let former = try? await client.partners(in: partner.placement).first { $0.name == partner.name }
+                let reply = try await client.addPartner(request)
+                let revoked = (try? await client.revocations().entries.map(\.subject)) ?? []
+                return (reply, Self.warnings(about: request.declaration, replacing: former, revoked: revoked))
+            }
             let row = PartnerRow(reply.partner)
             let lines =
                 ["\(partner.placement): \(row.name) \(reply.changed ? "is" : "was already") a partner"]
@@ -96,6 +103,26 @@ struct PartnerCommand: ParsableCommand {
                 + row.authorities.map { "authority: \($0.key), until \($0.expires ?? "-")" }
                 + ["Policies can give use and describeKey to principals in spiffe://\(row.trustDomain)/."]
             try partner.federation.output.item(row, text: lines.joined(separator: "\n"))
+            for warning in warnings { Console.complain("WARNING: \(warning)") }
+        }
+
+        /// Names the authorities whose callers are refused. They are no error, because a file can have others that
+        /// work, and a subscriber needs the owner's authorities only to recognize its nodes.
+        private static func warnings(
+            about declaration: Claviger_V1_PartnerDeclaration, replacing former: Claviger_V1_Partner?, revoked: [String]
+        ) -> [String] {
+            guard let bundle = try? TrustBundle(der: declaration.authorities.map(Array.init)) else { return [] }
+            let unusable = bundle.anchors.compactMap { anchor in
+                let obstacle = revoked.contains(anchor.key) ? "it is revoked" : anchor.obstacleToClients
+                return obstacle.map { "the authority \(anchor.key) admits no caller: \($0); ask for another one" }
+            }
+            let now = Int64(Date().timeIntervalSince1970) * 1000
+            let dropped = former?.authorities.filter { $0.expires > now && !bundle.contains(key: $0.keyFingerprint) }
+            return unusable
+                + (dropped ?? []).map {
+                    "the authority \($0.keyFingerprint) no longer counts: if callers still need it, add a file that "
+                        + "has it too"
+                }
         }
 
         private func declaration() throws -> Claviger_V1_PartnerDeclaration {

@@ -29,7 +29,8 @@ extension PolicyService {
                 request.target.tags = tags
                 request.context = []
             }
-            let partner = owner.runtime?.view.partner(ofTrustDomain: Partner.trustDomain(of: principal))
+            let domain = Partner.trustDomain(of: principal)
+            let partner = owner.runtime?.view.partner(ofTrustDomain: domain)
             request.isForeign = partner != nil
             let isResolved = request.target.path != named.path
             var notes = Self.notes(
@@ -39,6 +40,11 @@ extension PolicyService {
                 notes.append("principals of the partner \(partner.name) can have no more than use and describeKey")
             }
             let decision = decideCall(request, at: owner.runtime, by: policies, notes: &notes)
+            // The verdict stands, because an authority in ca.pem can issue a name of any trust domain.
+            if decision.isAllowed, partner == nil, domain != Partner.trustDomain(of: context.principal) {
+                notes.append(
+                    "\(domain) is no partner here: the caller is refused unless an authority in ca.pem issued it")
+            }
             if isResolved, action == .tagKey, decision.isAllowed {
                 var onName = request
                 onName.target.key = named.key
