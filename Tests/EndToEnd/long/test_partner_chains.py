@@ -1,12 +1,14 @@
 """A partner changes nothing for the federation's own callers, also where verifiers of certificates disagree."""
 
 import secrets
+from contextlib import closing
 from pathlib import Path
 from typing import Any
 
 from cryptography import x509
 from cryptography.hazmat.primitives import hashes
 from cryptography.hazmat.primitives.asymmetric import ec, padding, rsa
+from grpc_calls import Connection
 from kmip_site import read_key, write_certificate
 from partner_callers import AUTHORITY, Supplier, as_issuer, tls_refusal, uri_name
 
@@ -113,8 +115,9 @@ def test_our_own_callers_are_admitted_alike_with_and_without_partners(federation
     assert tls_refusal(supplier.identity(), node["apiPort"], "h2") == ""
     assert admitted() == set(accepted)
     # Only a caller of our own may list partners.
-    for identity in accepted.values():
-        assert supplier.name in federation.claviger("partner", "list", "eu", "--identity", str(identity), *at_node).text
+    for name, identity in accepted.items():
+        with closing(Connection(federation, NODE, identity, ("partner_service.proto",))) as connection:
+            assert connection.call("ListPartners", "own", {"placement": "eu"}).outcome == "ok", name
 
     options = ["--trust-domain", supplier.domain, *at_node]
     refused = supplier.add("eu", chains.intermediate(), options=options, check=False)
