@@ -110,14 +110,27 @@ package final class PartnerLinks: PullTransport {
     }
 
     private static func open(to partner: Partner, as credentials: TLSCredentials, firstEndpoint: Int) -> Link {
-        let client = Task<Result<FailoverClient, KMSError>, Never> {
+        let settings = Result { try configuration(for: partner, credentials, firstEndpoint) }
+        let client = Task { await connect(to: partner, with: settings) }
+        return Link(client: client, firstEndpoint: firstEndpoint)
+    }
+
+    /// The optimizer of Swift 6.3 crashes if one `do` here covers both the settings' error and the client's.
+    private static func connect(to partner: Partner, with settings: Result<ClientConfiguration, any Error>) async
+        -> Result<FailoverClient, KMSError>
+    {
+        let cause: String
+        switch settings {
+        case .failure(let error): cause = "\(error)"
+        case .success(let configuration):
             do {
-                return .success(try await FailoverClient(configuration(for: partner, credentials, firstEndpoint)))
+                let client = try await FailoverClient(configuration)
+                return .success(client)
             } catch {
-                return .failure(KMSError(.invalidRequest, "no connection to \(partner.name) can be set up: \(error)"))
+                cause = "\(error)"
             }
         }
-        return Link(client: client, firstEndpoint: firstEndpoint)
+        return .failure(KMSError(.invalidRequest, "no connection to \(partner.name) can be set up: \(cause)"))
     }
 
     private static func configuration(for partner: Partner, _ own: TLSCredentials, _ firstEndpoint: Int)
