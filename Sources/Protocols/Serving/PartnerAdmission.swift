@@ -47,21 +47,28 @@ package final class PartnerAdmission: Sendable {
         guard let identity = try? SPIFFEID(uri), !identity.segments.isEmpty else { return nil }
         var asked: Set<[UInt8]> = []
         var keys: Set<String> = []
+        var marks: Set<String> = []
         var jurisdictions: Set<String> = []
         for known in known() where known.partner.trustDomain == identity.trustDomain {
-            guard asked.insert(known.partner.body).inserted,
-                let path = await known.bundle.path(ofClient: leaf, through: intermediates)
-            else { continue }
+            guard asked.insert(known.partner.body).inserted else { continue }
             let region = known.partner.region(ofNode: identity.uri)
-            guard path.scope.problem(vouchingFor: identity.uri, jurisdictions: { _ in region?.jurisdictions }) == nil
-            else { continue }
+            guard let path = await known.bundle.path(ofClient: leaf, through: intermediates),
+                path.scope.problem(vouchingFor: identity.uri, jurisdictions: { _ in region?.jurisdictions }) == nil
+            else {
+                guard let refusal = known.partner.markOfRefusal else { return nil }
+                marks.insert(refusal)
+                continue
+            }
+            guard let acceptance = known.partner.markOfAcceptance(under: path.key) else { return nil }
+            marks.insert(acceptance)
             // The revocation of an intermediate must reach its callers too.
             keys.formUnion([path.key] + path.intermediates)
             if let jurisdiction = path.scope.jurisdiction { jurisdictions.insert(jurisdiction) }
         }
         guard !keys.isEmpty, jurisdictions.count <= 1 else { return nil }
         return ForeignVoucher(
-            trustDomain: identity.trustDomain, authorities: keys.sorted(), jurisdiction: jurisdictions.first)
+            trustDomain: identity.trustDomain, authorities: keys.union(marks).sorted(),
+            jurisdiction: jurisdictions.first)
     }
 
     package func admit(_ connection: SecuredConnection) throws(AdmissionRefusal) {
@@ -77,7 +84,7 @@ package final class PartnerAdmission: Sendable {
         }
     }
 
-    /// Ends the connections that have lost their partner or their authority, until cancelled.
+    /// Ends the connections that have lost their partner or their authority's certificate, until cancelled.
     package func run(at core: NodeCore) async {
         let trigger = Trigger()
         core.cluster.watch { [self] _ in
@@ -93,11 +100,13 @@ package final class PartnerAdmission: Sendable {
 
     // MARK: Steps
 
+    /// An outdated verdict would shut the connection out of that placement for good, so it ends the connection too.
     private func isVouchedFor(_ connection: SecuredConnection, by partners: [Known]) -> Bool {
         guard let voucher = connection.voucher else { return false }
         let caller = ForeignCaller(trustDomain: voucher.trustDomain, authorities: voucher.authorities)
         let now = wallClock()
-        return partners.contains { $0.partner.vouches(for: caller, at: now) }
+        let verdicts = partners.map { caller.verdict(of: $0.partner, at: now) }
+        return verdicts.contains(.accepted) && !verdicts.contains(.outdated)
     }
 
     /// The partners of all placements of this node. A backup of another federation can bring one with our own trust

@@ -10,8 +10,10 @@ from typing import Any
 
 import pytest
 import raw_grpc
+from cryptography import x509
 from grpc_calls import Connection, issue_identity, methods
-from partner_callers import Supplier, await_holders, der, tls_refusal
+from kmip_site import read_key, write_certificate
+from partner_callers import Supplier, await_holders, der, tls_refusal, uri_name
 from partner_site import SHOP_NODES, PartnerSite
 
 from local_federation import ROOT, Federation, wait_for
@@ -163,6 +165,43 @@ def test_a_removal_holds_on_an_open_connection_and_the_last_one_ends_it(shop):
         with pytest.raises((AssertionError, OSError), match=r"closed the connection|reset|EOF"):
             connection.until(lambda: False)
     assert tls_refusal(identity, ports(shop)["apiPort"], "h2")
+    shop.claviger("partner", "remove", "eu", supplier.name)
+
+
+def without_intermediates(supplier: Supplier) -> Path:
+    """Returns another certificate for the name and the key of the supplier's authority, with the path length 0."""
+    extensions = [x509.BasicConstraints(ca=True, path_length=0), uri_name(f"spiffe://{supplier.domain}")]
+    folder = supplier.folder / "constrained" / supplier.authority.name
+    return write_certificate(folder, key=read_key(supplier.authority), extensions=extensions)
+
+
+def test_each_placement_applies_the_constraints_of_its_own_certificate_for_a_key(shop):
+    supplier = Supplier(shop)
+    for placement in ("eu", "internal"):
+        supplier.allow(placement, "supplied")
+    supplier.add("eu", without_intermediates(supplier))
+    supplier.add("internal")
+    below = supplier.identity(chain=[supplier.new_authority(issuer=supplier.authority)])
+    for identity, expected in ((supplier.identity(), "ok"), (below, "permissionDenied")):
+        with closing(Connection(shop, NODE, identity)) as connection:
+            assert (encrypt(connection, "eu"), encrypt(connection, "internal")) == (expected, "ok")
+    for placement in ("eu", "internal"):
+        shop.claviger("partner", "remove", placement, supplier.name)
+
+
+def test_a_new_certificate_for_a_key_is_applied_to_open_connections(shop):
+    supplier = Supplier(shop)
+    supplier.allow("eu", "supplied")
+    supplier.add("eu")
+    below = supplier.identity(chain=[supplier.new_authority(issuer=supplier.authority)])
+    with (
+        closing(Connection(shop, NODE, supplier.identity())) as allowed,
+        closing(Connection(shop, NODE, below)) as excluded,
+    ):
+        assert (encrypt(allowed, "eu"), encrypt(excluded, "eu")) == ("ok", "ok")
+        supplier.add("eu", without_intermediates(supplier))
+        assert encrypt(excluded, "eu") != "ok"
+        wait_for("the other caller has connected again", lambda: encrypt(allowed, "eu") == "ok")
     shop.claviger("partner", "remove", "eu", supplier.name)
 
 

@@ -10,7 +10,10 @@ extension NodeCore {
     /// The partner whose authority vouches for the caller in this placement. Nil for callers of our own trust domain,
     /// and for those of a partner that the placement does not know.
     package func partner(of context: RequestContext, at runtime: PlacementRuntime) -> Partner? {
-        context.foreignCaller.flatMap { runtime.view.partner(vouchingFor: $0, at: wallClock()) }
+        guard let caller = context.foreignCaller else { return nil }
+        let now = wallClock()
+        guard let partner = runtime.view.partner(vouchingFor: caller, at: now) else { return nil }
+        return caller.verdict(of: partner, at: now) == .accepted ? partner : nil
     }
 
     /// Allows a call that only a partner's node may make, in the placement that the call has entered. The node must
@@ -37,9 +40,14 @@ extension NodeCore {
     /// Refuses a partner's caller unless this placement knows its authority. Nil stands for the federation, which has
     /// no partners. The refusal does not tell whether a placement exists, or where.
     func requirePartner(in name: PlacementName?, call: inout Call) throws(KMSError) {
-        guard call.context.foreignCaller != nil else { return }
+        guard let caller = call.context.foreignCaller else { return }
         if let name, let runtime = placements[name] {
-            if partner(of: call.context, at: runtime) != nil { return }
+            let known = runtime.view.partner(ofTrustDomain: caller.trustDomain)
+            let verdict: ChainVerdict = known.map { caller.verdict(of: $0, at: wallClock()) } ?? .refused
+            if verdict == .accepted { return }
+            if verdict == .outdated {
+                throw KMSError(.stale, "the partner's authority has a new certificate: connect again")
+            }
         } else if let name, isArrivingAtOrLeaving(name) {
             throw KMSError(.stale, "node \(node) does not serve placement \(name) now")
         }
