@@ -31,6 +31,11 @@ def test_no_alias_reaches_a_node_of_the_former_release(programs: Programs) -> No
             for node in [upgraded, former]:
                 assert "finish the upgrade first" in site.refusal(f"policy put eu aliases {file} {node}")
         assert "finish the upgrade first" in site.refusal(f"secret get eu/acme/secret/db {upgraded}")
+        for line in [
+            "publication create eu/acme/orders --partner bank --action decrypt --lease 1h",
+            "subscription create eu/acme/copy --partner bank --from dr/acme/orders",
+        ]:
+            assert "finish the upgrade first" in site.refusal(f"{line} {upgraded}")
 
         federation.claviger("ca", "init", "--dir", "bank", "--trust-domain", "bank.example")
         for line in [
