@@ -225,10 +225,10 @@ def test_a_restore_brings_partners_back_but_no_removed_one_and_no_dropped_author
     successor = renewed.new_authority()
     renewed.add("eu", successor)
     site.claviger(f"partner remove eu {removed.name}")
-    audit = site.export("resource change: partner removed")
+    audit = site.export(f"resource change: partner removed: {removed.name}")
     site.lose_everything()
 
-    site.claviger(f"{site.release()} {audit} --redo --yes")
+    assert f"partner removed: {removed.name}" in site.claviger(f"{site.release()} {audit} --redo --yes").text
     wait_for("the kept partner is served", lambda: outcome(federation, kept.identity()) == "ok")
     authorities = {row["name"]: len(row["authorities"]) for row in site.json("partner list eu")}
     assert authorities == {kept.name: 1, renewed.name: 0}

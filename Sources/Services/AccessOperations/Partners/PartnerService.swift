@@ -104,7 +104,7 @@ package struct PartnerService: Sendable {
                         "placement \(runtime.name) has no partner \(name)")
                 }
                 try transaction.stage(edit)
-                transaction.summary = "partner removed"
+                transaction.summary = "partner removed: \(name)"
             }.token
         }
     }
