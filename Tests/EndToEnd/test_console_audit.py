@@ -8,16 +8,18 @@ from local_federation import wait_for
 
 def test_the_steps_of_a_search_have_each_record_once_and_the_newest_first(shared_federation, tenant, console):
     conditions = [f"--tenant={tenant.removeprefix('eu/')}", "--action=createKey,getKeyUsage"]
-    for number in range(12):
-        result(console, "keys/create", key=f"{tenant}/k{number}")
-        result(console, "keys/usage", key=f"{tenant}/k{number}")
 
-    def complete() -> list[tuple[str, int]] | None:
+    def complete(name: str) -> list[tuple[str, int]] | None:
         records = search_audit(shared_federation, "eu", *conditions)
-        holders = {record["log"] for record in records if (record["action"], record["keyName"]) == ("createKey", "k11")}
+        holders = {record["log"] for record in records if (record["action"], record["keyName"]) == ("createKey", name)}
         return sorted((record["log"], record["sequence"]) for record in records) if len(holders) == 3 else None
 
-    expected = wait_for("every holder has the last change", complete)
+    for name in (f"k{number}" for number in range(12)):
+        result(console, "keys/create", key=f"{tenant}/{name}")
+        result(console, "keys/usage", key=f"{tenant}/{name}")
+        # A step never ends between the records of one event, so a holder that lags would make the steps fewer.
+        expected = wait_for("every holder has the change", lambda name=name: complete(name))
+
     steps = [result(console, "audit/search", placement="eu", conditions=conditions, limit=3)]
     while places := steps[-1].get("next"):
         steps.append(result(console, "audit/search", placement="eu", conditions=conditions, limit=3, places=places))
