@@ -2,8 +2,10 @@ import AccessOperations
 import EpochOperations
 import FederationOperations
 import KeyOperations
+import Logging
 import LoginOperations
 import MountOperations
+import NIOPosix
 import NodeEndpoints
 import ServiceCore
 import Serving
@@ -17,15 +19,19 @@ extension Node {
     /// What finds keys by other names than their own.
     static let keyNameResolvers: [KeyNameResolver] = [.aliases]
 
-    /// The limits of the API port, and what it answers in a hard drill. It is the only port that admits partners.
-    static func api(_ settings: NodeSettings, under silence: Silence, admitting partners: PartnerAdmission)
-        -> UnaryServerConfiguration
-    {
+    /// The API port, with its limits and what it answers in a hard drill. It is the only port that admits partners.
+    static func server(
+        of services: [any UnaryService], _ settings: NodeSettings, under silence: Silence,
+        admitting partners: PartnerAdmission, on loops: MultiThreadedEventLoopGroup, logger: Logger
+    ) -> UnaryServer {
         var configuration = settings.descriptors.server
         configuration.silence = silence
         configuration.methodsDuringSilence = DrillHandler.methodsDuringSilence
         configuration.verifier = partners
-        return configuration
+        let refusals = RefusalLog(logger: logger)
+        return UnaryServer(
+            services: services, configuration: configuration, group: loops,
+            onRefusal: { refusals.tell(partners.explained($0)) })
     }
 
     /// The handlers of keys, and of who may use them.

@@ -104,11 +104,9 @@ final class Node: Sendable {
             Self.federationHandler(
                 settings, federation: federation, runner: runner, certificateEnd: certificateEnd, reporter: reporter))
         partners = PartnerAdmission(trustDomain: expected.trustDomain, core: core)
-        let api = Self.api(settings, under: silence, admitting: partners)
-        let refusals = RefusalLog(logger: logger)
-        server = UnaryServer(
-            services: Self.services(handlers, crypto: keys.crypto, core: core, runner: runner, reporter: reporter),
-            configuration: api, group: loops, onRefusal: { [partners] in refusals.tell(partners.explained($0)) })
+        server = Self.server(
+            of: Self.services(handlers, crypto: keys.crypto, core: core, runner: runner, reporter: reporter), settings,
+            under: silence, admitting: partners, on: loops, logger: logger)
         endpoints = AssignedEndpoints(
             of: settings.node, directory: controllers.directory, network: network, server: server, logger: logger)
         http = try NodeHTTP(
