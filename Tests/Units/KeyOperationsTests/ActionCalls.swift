@@ -30,6 +30,8 @@ struct ActionCalls: Sendable {
         var hasContext = false
         /// Whether the call brings the tags of a key to be made.
         var bringsTags = false
+        /// Whether the call makes a key that starts without tags.
+        var isUntagged = false
         /// Appended to the key's name, for a key that does not exist.
         var suffix = ""
         let call: @Sendable (Subject, RequestContext) async throws -> Bool
@@ -205,7 +207,8 @@ struct ActionCalls: Sendable {
                     subject.key + "-new", to: "us/a/b", of: "none", idempotencyKey: [], in: context)
             }
         }
-        return Row(level: .key, suffix: action == .subscribeKey ? "-new" : "", call: call)
+        guard action == .subscribeKey else { return Row(level: .key, call: call) }
+        return Row(level: .key, isUntagged: true, suffix: "-new", call: call)
     }
 
     private func whole(_ action: Action, of placement: String) -> Call {

@@ -37,7 +37,7 @@ private enum Selector: String, CaseIterable {
         case .placement: return row.level != .federation
         case .when: return row.hasContext
         case .tenant, .name, .tags:
-            if row.level == .federation { return false }
+            if row.level == .federation || row.isUntagged && self == .tags { return false }
             if row.level == .key || row.level == .tenant && self == .tenant { return isBank }
             return row.parts == (effect == .allow ? .filtered : .covered)
         }
@@ -124,6 +124,8 @@ extension Operations {
                     // The wrapping key of an import has a context, and pruning asks the federation too.
                     if action == .importKey, selector == .when, !placement.isEmpty { decides = true }
                     if action == .pruneAudit, selector == .none { decides = true }
+                    // Only the manual says that tags select no new copy.
+                    if action == .subscribeKey, selector == .tags, !placement.isEmpty { decides = true }
                     let defects = try selector.statement(effect, of: action).defects(in: placement)
                     #expect(defects.isEmpty == decides, "\(effect) \(action) by \(selector) in '\(placement)'")
                     #expect(defects.allSatisfy { $0.isOfNamedAction })
