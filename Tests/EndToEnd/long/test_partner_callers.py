@@ -228,7 +228,8 @@ def test_a_restore_brings_partners_back_but_no_removed_one_and_no_dropped_author
     audit = site.export(f"resource change: partner removed: {removed.name}")
     site.lose_everything()
 
-    assert f"partner removed: {removed.name}" in site.claviger(f"{site.release()} {audit} --redo --yes").text
+    restored = site.claviger(f"{site.release()} {audit} --redo --yes")
+    assert f"partner removed: {removed.name}" in restored.stderr
     wait_for("the kept partner is served", lambda: outcome(federation, kept.identity()) == "ok")
     authorities = {row["name"]: len(row["authorities"]) for row in site.json("partner list eu")}
     assert authorities == {kept.name: 1, renewed.name: 0}
