@@ -179,7 +179,8 @@ struct PartnerCommand: ParsableCommand {
 
         /// What the removal leaves unfinished, as far as the caller may list it. A removal never waits for that.
         private func warnings(by client: FailoverClient) async -> [String] {
-            let (name, placement) = (partner.name, partner.placement)
+            let name = partner.name
+            let placement = partner.placement
             let publications = (try? await client.publications(in: placement)) ?? []
             let subscriptions = (try? await client.subscriptions(in: placement)) ?? []
             let unwiped = publications.count {
