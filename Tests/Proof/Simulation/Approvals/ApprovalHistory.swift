@@ -26,16 +26,17 @@ struct ApprovalHistory {
 /// I41: where there are approvers, only an approved entry removes them, shortens the minimum audit retention or
 /// releases records, and no entry closes the placement. The rows of every replica show what those entries have made.
 extension SimulatedFederation {
-    /// Takes in an entry that was accepted.
-    func followApprovals(entryAt index: LogIndex, of known: GroupHistory) {
+    func followApprovals(entryAt index: LogIndex, with outcome: CommandOutcome, of known: GroupHistory) {
         guard let entry = known.applied[index], let command = try? KeyCommandCodec.decode(entry.payload) else { return }
         if case .backup(.restoration(let step)) = command.body {
             switch step {
-            case .load, .abandon, .discard: known.wraps.approvals.protection = nil
+            // A load that is refused keeps the items before the refused one.
+            case .load: known.wraps.approvals.protection = nil
+            case .abandon, .discard: if outcome.refusal == nil { known.wraps.approvals.protection = nil }
             default: break
             }
         }
-        guard var protection = known.wraps.approvals.protection else { return }
+        guard outcome.refusal == nil, var protection = known.wraps.approvals.protection else { return }
         var weakens = false
         switch command.body {
         case .access(.vote(let id, let vote)) where vote.approves:

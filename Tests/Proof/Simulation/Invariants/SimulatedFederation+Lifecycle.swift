@@ -59,8 +59,9 @@ extension SimulatedFederation {
 
     /// Learns new versions from an entry's outcome, and from when each may be destroyed.
     private func follow(entryAt index: LogIndex, of known: GroupHistory) {
-        guard case .key(let outcome) = known.outcomes[index], outcome.refusal == nil else { return }
-        if plan.faults.contains(.approvals) { followApprovals(entryAt: index, of: known) }
+        guard case .key(let outcome) = known.outcomes[index] else { return }
+        if plan.faults.contains(.approvals) { followApprovals(entryAt: index, with: outcome, of: known) }
+        guard outcome.refusal == nil else { return }
         let request = known.applied[index].flatMap { known.wraps.requests[$0.payload] }
         if exportingPlacement != nil { followExport(entryAt: index, of: known) }
         if case .attestWipe = request?.command { events.note(.wipeAttested) }

@@ -37,6 +37,11 @@ struct SimulatedFederationTests {
         (98859, "an empty disk that only a leader without a directory had met was never told to rejoin"),
     ]
 
+    @Test func `the check of approvers counts the first items of a refused load`() {
+        let result = SeedRun.result(of: SimulationPlan(seed: 1142))
+        #expect(result.violation == nil, "\(String(describing: result.violation))")
+    }
+
     @Test("What was mended stays mended", arguments: cases(regressions.map(\.seed), quick: [134, 271]))
     func staysMended(seed: UInt64) {
         let later: Faults = [
