@@ -124,8 +124,6 @@ extension Operations {
                     // The wrapping key of an import has a context, and pruning asks the federation too.
                     if action == .importKey, selector == .when, !placement.isEmpty { decides = true }
                     if action == .pruneAudit, selector == .none { decides = true }
-                    // Only the manual says that tags select no new copy.
-                    if action == .subscribeKey, selector == .tags, !placement.isEmpty { decides = true }
                     let defects = try selector.statement(effect, of: action).defects(in: placement)
                     #expect(defects.isEmpty == decides, "\(effect) \(action) by \(selector) in '\(placement)'")
                     #expect(defects.allSatisfy { $0.isOfNamedAction })

@@ -57,6 +57,9 @@ extension PolicyStatement {
                     "has no effect on \(Self.list(withoutContext)): it has conditions, and such calls have no "
                         + "encryption context"))
         }
+        if own.contains(.subscribeKey), !keys.tags.isEmpty {
+            found.append(defect("has no effect on subscribeKey: it selects tags, and a new copy has none"))
+        }
         return found + idleGroups + defectsOfPath + defectsOfPrincipals
     }
 
