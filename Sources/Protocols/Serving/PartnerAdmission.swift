@@ -47,7 +47,8 @@ package final class PartnerAdmission: Sendable {
         guard let identity = try? SPIFFEID(uri), !identity.segments.isEmpty else { return nil }
         var asked: Set<[UInt8]> = []
         var keys: Set<String> = []
-        var marks: Set<String> = []
+        var acceptances: Set<[UInt8]> = []
+        var refusals: Set<[UInt8]> = []
         var jurisdictions: Set<String> = []
         for known in known() where known.partner.trustDomain == identity.trustDomain {
             guard asked.insert(known.partner.body).inserted else { continue }
@@ -55,20 +56,20 @@ package final class PartnerAdmission: Sendable {
             guard let path = await known.bundle.path(ofClient: leaf, through: intermediates),
                 path.scope.problem(vouchingFor: identity.uri, jurisdictions: { _ in region?.jurisdictions }) == nil
             else {
-                guard let refusal = known.partner.markOfRefusal else { return nil }
-                marks.insert(refusal)
+                guard let refusal = known.partner.rowDigest else { return nil }
+                refusals.insert(refusal)
                 continue
             }
-            guard let acceptance = known.partner.markOfAcceptance(under: path.key) else { return nil }
-            marks.insert(acceptance)
+            guard let acceptance = known.partner.digestOfCertificates(for: path.key) else { return nil }
+            acceptances.insert(acceptance)
             // The revocation of an intermediate must reach its callers too.
             keys.formUnion([path.key] + path.intermediates)
             if let jurisdiction = path.scope.jurisdiction { jurisdictions.insert(jurisdiction) }
         }
         guard !keys.isEmpty, jurisdictions.count <= 1 else { return nil }
         return ForeignVoucher(
-            trustDomain: identity.trustDomain, authorities: keys.union(marks).sorted(),
-            jurisdiction: jurisdictions.first)
+            trustDomain: identity.trustDomain, authorities: keys.sorted(), jurisdiction: jurisdictions.first,
+            acceptances: acceptances, refusals: refusals)
     }
 
     package func admit(_ connection: SecuredConnection) throws(AdmissionRefusal) {
@@ -103,7 +104,9 @@ package final class PartnerAdmission: Sendable {
     /// An outdated verdict would shut the connection out of that placement for good, so it ends the connection too.
     private func isVouchedFor(_ connection: SecuredConnection, by partners: [Known]) -> Bool {
         guard let voucher = connection.voucher else { return false }
-        let caller = ForeignCaller(trustDomain: voucher.trustDomain, authorities: voucher.authorities)
+        let caller = ForeignCaller(
+            trustDomain: voucher.trustDomain, authorities: voucher.authorities, acceptances: voucher.acceptances,
+            refusals: voucher.refusals)
         let now = wallClock()
         let verdicts = partners.map { caller.verdict(of: $0.partner, at: now) }
         return verdicts.contains(.accepted) && !verdicts.contains(.outdated)

@@ -10,10 +10,18 @@ package struct ForeignCaller: Hashable, Sendable {
     package let trustDomain: String
     /// The keys of the authorities that have vouched for the certificate. Placements may know different ones.
     package let authorities: [String]
+    /// Digests of the certificates that have accepted the chain, one for each key of each partner.
+    package let acceptances: Set<[UInt8]>
+    /// Digests of the rows of the partners that have refused the chain.
+    package let refusals: Set<[UInt8]>
 
-    package init(trustDomain: String, authorities: [String]) {
+    package init(
+        trustDomain: String, authorities: [String], acceptances: Set<[UInt8]> = [], refusals: Set<[UInt8]> = []
+    ) {
         self.trustDomain = trustDomain
         self.authorities = authorities
+        self.acceptances = acceptances
+        self.refusals = refusals
     }
 }
 

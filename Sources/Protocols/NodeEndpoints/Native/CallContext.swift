@@ -37,7 +37,10 @@ extension UnaryCall {
 extension UnaryPeer {
     fileprivate var authentication: Authentication {
         guard let voucher else { return .clientCertificate }
-        return .partnerCertificate(ForeignCaller(trustDomain: voucher.trustDomain, authorities: voucher.authorities))
+        let caller = ForeignCaller(
+            trustDomain: voucher.trustDomain, authorities: voucher.authorities, acceptances: voucher.acceptances,
+            refusals: voucher.refusals)
+        return .partnerCertificate(caller)
     }
 }
 

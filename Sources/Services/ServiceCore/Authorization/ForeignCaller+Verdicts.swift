@@ -1,4 +1,3 @@
-import Bytes
 package import KeyModel
 
 /// What a partner of one placement makes of the chain of a connection.
@@ -10,26 +9,16 @@ package enum ChainVerdict: Equatable, Sendable {
 }
 
 /// Two placements can have different certificates for one key, each with its own constraints, so the key of an
-/// authority does not tell whether a placement accepts a chain. A handshake therefore adds a mark for each partner that
-/// it has asked to the caller's `authorities`. No mark looks like the fingerprint of a key.
+/// authority does not tell whether a placement accepts a chain. A handshake therefore records a digest for each partner
+/// that it has asked. A digest is nil if the library fails.
 extension Partner {
-    fileprivate static let refusalPrefix = "refused:"
-
-    /// Says that this partner's certificates for a key have accepted the chain. It stays true while the partner's other
-    /// authorities are renewed.
-    package func markOfAcceptance(under key: String) -> String? {
-        let certificates = authorities.filter { $0.key == key }.flatMap(\.certificate)
-        return Self.mark("accepted:", of: certificates)
+    /// What an acceptance is recorded by. It stays the same while the partner's other authorities are renewed.
+    package func digestOfCertificates(for key: String) -> [UInt8]? {
+        try? sha256(of: authorities.filter { $0.key == key }.flatMap(\.certificate))
     }
 
-    /// Says that this partner has refused the chain. It covers the whole row, because the cause can be anywhere in it.
-    package var markOfRefusal: String? { Self.mark(Self.refusalPrefix, of: body) }
-
-    /// Nil if the library fails.
-    private static func mark(_ prefix: String, of bytes: [UInt8]) -> String? {
-        guard let digest = try? sha256(of: bytes) else { return nil }
-        return prefix + Hexadecimal.encode(digest)
-    }
+    /// What a refusal is recorded by. It covers the whole row, because the cause can be anywhere in it.
+    package var rowDigest: [UInt8]? { try? sha256(of: body) }
 }
 
 extension ForeignCaller {
@@ -37,11 +26,11 @@ extension ForeignCaller {
     package func verdict(of partner: Partner, at now: Int64) -> ChainVerdict {
         guard partner.vouches(for: self, at: now) else { return .refused }
         // Few connections have a refusal, and the others need not hash the whole row for each call.
-        if authorities.contains(where: { $0.hasPrefix(Partner.refusalPrefix) }) {
-            guard let mark = partner.markOfRefusal, !authorities.contains(mark) else { return .refused }
+        if !refusals.isEmpty {
+            guard let digest = partner.rowDigest, !refusals.contains(digest) else { return .refused }
         }
         for authority in partner.authorities where now < authority.expiresAt && authorities.contains(authority.key) {
-            if let mark = partner.markOfAcceptance(under: authority.key), authorities.contains(mark) {
+            if let digest = partner.digestOfCertificates(for: authority.key), acceptances.contains(digest) {
                 return .accepted
             }
         }

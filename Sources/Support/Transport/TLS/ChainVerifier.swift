@@ -5,11 +5,19 @@ package struct ForeignVoucher: Hashable, Sendable {
     package let authorities: [String]
     /// The jurisdiction that they are confined to, if any.
     package let jurisdiction: String?
+    /// Digests by which the verifier remembers who has accepted the chain, and who has refused it.
+    package let acceptances: Set<[UInt8]>
+    package let refusals: Set<[UInt8]>
 
-    package init(trustDomain: String, authorities: [String], jurisdiction: String?) {
+    package init(
+        trustDomain: String, authorities: [String], jurisdiction: String?, acceptances: Set<[UInt8]>,
+        refusals: Set<[UInt8]>
+    ) {
         self.trustDomain = trustDomain
         self.authorities = authorities
         self.jurisdiction = jurisdiction
+        self.acceptances = acceptances
+        self.refusals = refusals
     }
 }
 
