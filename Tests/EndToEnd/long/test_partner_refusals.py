@@ -7,7 +7,7 @@ from cryptography import x509
 from cryptography.hazmat.primitives.asymmetric import rsa
 from grpc_calls import Connection
 from kmip_site import write_certificate
-from partner_callers import AUTHORITY, Supplier, await_holders, tls_refusal, uri_name
+from partner_callers import AUTHORITY, Supplier, await_holders, der, tls_refusal, uri_name
 
 from local_federation import Federation, wait_for
 
@@ -87,6 +87,14 @@ def test_adding_and_the_doctor_name_authorities_that_admit_nobody(federation):
     federation.claviger("ca", "revoke", "--cert", str(supplier.authority / "cert.pem"))
     wait_for("the doctor reports a failure", lambda: finding().startswith("failure"))
     wait_for("adding warns", lambda: "it is revoked" in supplier.add("eu").stderr)
+    wait_for("the list marks it", lambda: "1 (1 revoked)" in federation.claviger("partner", "list", "eu").text)
+
+
+def test_a_certificate_in_der_is_read_like_one_in_pem(federation):
+    supplier = added(federation)
+    file = supplier.folder / "authority.cer"
+    file.write_bytes(der(supplier.authority))
+    assert "was already a partner" in federation.claviger("partner", "add", "eu", supplier.name, str(file)).text
 
 
 def test_an_explanation_says_that_a_partner_was_removed(federation):

@@ -90,13 +90,14 @@ struct PartnerCommand: ParsableCommand {
             request.declaration = try declaration()
             request.operatedUnder = operatedUnder
             request.expectedFingerprint = fingerprint ?? ""
-            let (reply, warnings) = try await partner.federation.use(needing: feature) { client in
+            let (reply, former, revoked) = try await partner.federation.use(needing: feature) { client in
                 let former = try? await client.partners(in: partner.placement).first { $0.name == partner.name }
                 let reply = try await client.addPartner(request)
-                let revoked = (try? await client.revocations().entries.map(\.subject)) ?? []
-                return (reply, Self.warnings(about: request.declaration, replacing: former, revoked: revoked))
+                let revoked = try? await client.revocations().entries.map(\.subject)
+                return (reply, former, revoked)
             }
-            let row = PartnerRow(reply.partner)
+            let warnings = Self.warnings(about: request.declaration, replacing: former, revoked: revoked ?? [])
+            let row = PartnerRow(reply.partner, revoked: revoked)
             let lines =
                 ["\(partner.placement): \(row.name) \(reply.changed ? "is" : "was already") a partner"]
                 + ["trust domain: \(row.trustDomain)", "fingerprint: \(row.fingerprint)"]
@@ -154,8 +155,8 @@ struct PartnerCommand: ParsableCommand {
         var placement: String
 
         func run() async throws {
-            let all = try await federation.use(needing: feature) { try await $0.partners(in: placement) }
-            try federation.output.list(all.map(PartnerRow.init), PartnerRow.columns)
+            let rows = try await federation.use(needing: feature) { try await PartnerRow.all(in: placement, by: $0) }
+            try federation.output.list(rows, PartnerRow.columns)
         }
     }
 

@@ -3,8 +3,9 @@ import FoundationEssentials
 import StrictJSON
 import Transport
 
-/// A file with the authorities of another trust domain: the output of `claviger partner describe`, a bundle in PEM, or
-/// a bundle in SPIFFE's JSON format. Only its syntax is checked here. A node checks the rest when the partner is added.
+/// A file with the authorities of another trust domain: the output of `claviger partner describe`, a bundle in PEM or in
+/// SPIFFE's JSON format, or one certificate in DER. Only its syntax is checked here. A node checks the rest when the
+/// partner is added.
 package struct TrustFile: Hashable, Sendable {
     /// The largest file that is read, in bytes.
     package static let limit = 256 << 10
@@ -20,7 +21,12 @@ package struct TrustFile: Hashable, Sendable {
     package init(_ declaration: Claviger_V1_PartnerDeclaration) { self.declaration = declaration }
 
     package init(path: String) throws(LocatedError) {
-        try self.init(text: try TextFile.read(path, limit: Self.limit, droppingMark: true), path: path)
+        let bytes = try TextFile.bytes(of: path, limit: Self.limit)
+        if AuthorityCertificates.isCertificate(bytes) {
+            self.init(bundle: [bytes])
+        } else {
+            try self.init(text: try TextFile.decode(bytes, source: path, droppingMark: true), path: path)
+        }
     }
 
     /// Reads a text; `path` names it in errors.

@@ -10,7 +10,7 @@ enum PartnerRoutes {
 
     static let all = [
         Route("partners/list", fields: ["placement"]) { call in
-            try await call.client.partners(in: try call.text("placement")).map(PartnerRow.init)
+            try await PartnerRow.all(in: try call.text("placement"), by: call.client)
         },
         Route("partners/publications", fields: ["prefix"]) { call in
             Publications(rows: try await call.client.publications(in: try call.text("prefix")).map(PublicationRow.init))

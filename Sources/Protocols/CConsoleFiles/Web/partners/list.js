@@ -12,7 +12,7 @@ import { absent, fixed } from "../lib/values.js";
  * @property {string} name
  * @property {string} trustDomain
  * @property {string} fingerprint
- * @property {{key: string, expires: string}[]} authorities
+ * @property {{key: string, expires: string, revoked: boolean | null}[]} authorities
  * @property {string[]} operatedUnder
  * @property {string | null} placement
  * @property {string[]} jurisdictions
@@ -23,8 +23,13 @@ import { absent, fixed } from "../lib/values.js";
 
 /** @param {Partner} partner */
 function expiry({ authorities }) {
-  const last = Math.max(...authorities.map(({ expires }) => Date.parse(expires)));
-  return last > Date.now() ? ago(last) : badge("bad", "none is valid");
+  const unrevoked = authorities.filter(({ revoked }) => !revoked);
+  const revoked = authorities.length - unrevoked.length;
+  const last = Math.max(...unrevoked.map(({ expires }) => Date.parse(expires)));
+  return [
+    last > Date.now() ? ago(last) : badge("bad", "none is valid"),
+    revoked > 0 && h("small", {}, `${revoked} of ${authorities.length} revoked`),
+  ];
 }
 
 /** @param {Partner} partner */
