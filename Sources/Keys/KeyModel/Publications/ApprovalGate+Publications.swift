@@ -3,6 +3,10 @@ import Bytes
 /// What approvers read about partners' copies. These lines are stored and signed: another wording needs a new feature
 /// level.
 extension ApprovalGate {
+    static func summary(ofPublishing name: KeyName, to partner: String) -> String {
+        "publish \(name) to partner \(partner)"
+    }
+
     func describe<Table: KeyTable>(_ change: PublicationCommand, in table: inout Table) throws(Refusal) -> [String]? {
         try FeatureLevel.validate(FeatureLevel.publications, inForce: table.featureLevel())
         let principal = command.header.principal
@@ -13,7 +17,7 @@ extension ApprovalGate {
             let site = try KeyStateMachine.site(of: partner, in: &table)
             let domain = Self.quoted(site.trustDomain)
             return [
-                "publish \(name) to partner \(partner)",
+                Self.summary(ofPublishing: name, to: partner),
                 "all present and future versions leave for placement \(site.placement) of \(domain)",
                 "partner's cluster: \(Hexadecimal.encode(site.cluster))",
                 "jurisdictions: \(Self.list(site.jurisdictions)), operated under: \(Self.list(site.operatedUnder))",

@@ -69,6 +69,7 @@ extension KeyStateMachine {
         guard let place = key.publications.firstIndex(where: { $0.partner == partner }) else {
             throw Refusal(.notPublished, .key(name), .name(partner))
         }
+        closeRequests(toPublish: name, to: partner, in: &table)
         // The partner may follow a later publication that a restore has lost. The revocation must end that one too.
         let serial = nextResourceGeneration(now: now, in: &table)
         key.publications[place].serial = max(key.publications[place].serial, serial)

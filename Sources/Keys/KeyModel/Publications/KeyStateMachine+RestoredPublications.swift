@@ -5,6 +5,7 @@ import Sovereignty
 extension KeyStateMachine {
     /// Part of the first entry of a recovered group.
     static func noteRecoveryOfPartners<Table: KeyTable>(now: Int64, in table: inout Table) {
+        closeRequestsAboutPartners(in: &table)
         let lifecycle = table.lifecycle()
         for var key in table.publishedKeys() {
             let before = key

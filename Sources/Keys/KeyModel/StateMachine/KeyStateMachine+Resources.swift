@@ -21,7 +21,10 @@ extension KeyStateMachine {
     ) {
         if let new { table.put(new) }
         guard let old else { return }
-        if new == nil { table.removeResource(old.id) }
+        if new == nil {
+            table.removeResource(old.id)
+            closeRequests(afterDeleting: old.id, in: &table)
+        }
         if let body = old.storedBody, body != new?.storedBody {
             table.removeParts(of: old.id, body: body, count: body.partCount)
         }
