@@ -26,6 +26,7 @@ def test_a_copy_opens_the_ciphertexts_of_its_owner_and_does_nothing_else(site):
 
     row = site.await_subscription("orders", lambda row: row["state"] == "live")
     assert (row["source"], row["versions"], row["actions"], row["leaseSeconds"]) == (key, [1], ["decrypt"], 86400)
+    assert "live" in site.subscribe("orders").text
     assert site.opens("orders", ciphertext)
     assert site.publication("orders")["deliveredVersions"] == [1]
     (listed,) = site.bank.json("key", "list", f"dr/{site.tenant}")

@@ -19,7 +19,7 @@ extension KeyStateMachine {
     }
 
     /// The owner knows one subscription of a partner to a key, so a placement has one too. A new one replaces one that
-    /// was wiped, and takes over its reports.
+    /// was wiped, and takes over its reports. Asking for the present one again changes nothing.
     static func subscribe<Table: KeyTable>(
         _ name: KeyName, partner: String, source: KeyName, now: Int64, in table: inout Table
     ) throws(Refusal) -> CommandOutcome {
@@ -32,6 +32,7 @@ extension KeyStateMachine {
         guard table.tenant(name.tenant)?.current != nil else { throw Refusal(.tenantHasNoKey, .tenant(name.tenant)) }
         let all = subscriptions(in: &table)
         let earlier = all.first { $0.cluster == site.cluster && $0.source == source }
+        if let earlier, earlier.wipe == nil, earlier.name == name, earlier.partner == partner { return .accepted }
         if let earlier, earlier.wipe == nil || earlier.name != name && !earlier.isRemoved {
             // The other subscription may be that of a tenant whose names the caller must not see.
             throw Refusal(.alreadySubscribed, .key(source))

@@ -37,8 +37,8 @@ struct SubscriptionCommand: ParsableCommand {
             try copy.federation.output.item(row, text: Output.table(SubscriptionRow.columns, of: [row]))
             let state = Subscription.State(rawValue: row.state) ?? .waiting
             guard state != .live else { return }
-            let cause = Self.causes[state] ?? row.lastError ?? "the first pull has not brought one yet"
-            guard [.waiting, .unpublished, .withheld].contains(state) else {
+            let cause = Self.causes[state] ?? row.lastError ?? "no pull has brought a lease yet"
+            guard [.waiting, .unpublished, .withheld, .leaseEnded].contains(state) else {
                 throw CommandFailure("the subscription exists, but will get no copy: \(cause)")
             }
             Console.complain("WARNING: the subscription exists, but has no usable copy: \(cause)")
@@ -49,6 +49,7 @@ struct SubscriptionCommand: ParsableCommand {
                 "the partner does not publish a key of this name to this placement. The copy arrives once it does",
             .withheld: "the partner's rules do not allow the jurisdictions of this placement",
             .superseded: "the partner has heard from a newer subscription: check this federation's clocks",
+            .diverged: "the partner's versions no longer match the copy's. Remove the subscription first",
             .revoked: "the partner has revoked the publication. Subscribe again after it has published the key again",
             .destroyed: "the partner has destroyed the key",
             .keyExists: "another key of this placement has the ID of the partner's key",

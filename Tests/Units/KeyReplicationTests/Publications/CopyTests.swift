@@ -92,6 +92,13 @@ struct CopyTests {
             ])
     }
 
+    @Test func `subscribing again changes nothing`() throws {
+        try pair.pull()
+        let before = pair.subscription
+        try pair.subscribe()
+        #expect(pair.subscription == before && pair.state == .live)
+    }
+
     @Test func `a key whose id exists already stays as it is`() throws {
         try pair.subscriber.accept([PartnerFixture.creation(of: source, id: 1)])
         let own = try pair.copy
