@@ -125,6 +125,10 @@ def test_a_restore_of_the_owner_interrupts_its_publications_and_other_material_h
         site.publish(name)
     site.await_subscription("same", lambda row: row["state"] == "live")
     site.await_subscription("forked", lambda row: row["state"] == "diverged")
+    site.await_publication("forked", lambda row: row["state"] == "diverged")
+    assert site.publication("same")["state"] == "active"
+    again = f"subscription create {site.copy('forked')} --partner shop --from {site.key('forked')}"
+    assert "Remove the subscription first" in refusal(site.bank, again)
     assert site.subscriber(f"decrypt {site.copy('forked')}", stdin=lost_version).stdout == SECRET
     assert "versions differ from the owner's" in refusal(site.bank, f"encrypt {site.copy('forked')}", stdin=SECRET)
 

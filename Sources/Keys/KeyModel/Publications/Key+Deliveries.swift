@@ -65,6 +65,7 @@ extension Key {
                 line = Delivery(partner: line.partner, deliveredAt: line.deliveredAt)
             }
         }
+        publications[place].hasCopyDiverged = report.hasDiverged
         assumeHoldings(of: report, at: place, now: now, in: lifecycle)
         takeConfirmation(of: report, under: publications[place], now: now)
         takeWipes(of: report, at: place, now: now)

@@ -186,6 +186,7 @@ extension Publication {
         waivedThrough = earlier.waivedThrough
         subscription = earlier.subscription
         isSubscriptionWiped = earlier.isSubscriptionWiped
+        hasCopyDiverged = earlier.hasCopyDiverged
     }
 }
 
@@ -212,5 +213,6 @@ extension Key {
         // A site that is built anew may number its subscriptions lower.
         publications[place].subscription = 0
         publications[place].isSubscriptionWiped = false
+        publications[place].hasCopyDiverged = false
     }
 }

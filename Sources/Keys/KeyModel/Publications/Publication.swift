@@ -79,6 +79,8 @@ package struct Publication: Hashable, Sendable {
     package var subscription: UInt64 = 0
     /// Whether that subscription has wiped its copy, so that its late pulls get nothing.
     package var isSubscriptionWiped = false
+    /// Whether that subscription has halted, because its versions no longer match the key's.
+    package var hasCopyDiverged = false
 
     package init(
         partner: String, site: PartnerSite, terms: PublicationTerms, serial: UInt64, publishedAt: Int64,

@@ -88,6 +88,9 @@ package struct SubscriptionReport: Hashable, Sendable {
         self.subscription = subscription
     }
 
+    /// Only a subscription that has diverged keeps material and asks for no more.
+    var hasDiverged: Bool { !wantsVersions && !held.isEmpty }
+
     var isWellFormed: Bool {
         let lists = [held, uses.map(\.version), wipes.map(\.version)]
         let dates = wipes.map(\.dates) + [wholeWipe ?? WipeDates()]

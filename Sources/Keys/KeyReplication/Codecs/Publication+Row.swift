@@ -15,6 +15,7 @@ extension Publication {
         waivedThrough = KeyVersionNumber(row.waivedThrough)
         subscription = row.subscription
         isSubscriptionWiped = row.subscriptionWiped
+        hasCopyDiverged = row.copyDiverged
     }
 
     var proto: ProtoPublicationRow {
@@ -33,6 +34,7 @@ extension Publication {
         row.waivedThrough = waivedThrough.rawValue
         row.subscription = subscription
         row.subscriptionWiped = isSubscriptionWiped
+        row.copyDiverged = hasCopyDiverged
         return row
     }
 }

@@ -171,6 +171,11 @@ package nonisolated struct ProtoPublicationRow: @unchecked Sendable {
     set {_uniqueStorage()._subscriptionWiped = newValue}
   }
 
+  package var copyDiverged: Bool {
+    get {_storage._copyDiverged}
+    set {_uniqueStorage()._copyDiverged = newValue}
+  }
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -539,7 +544,7 @@ nonisolated extension ProtoTermsRow: SwiftProtobuf.Message, SwiftProtobuf._Messa
 
 nonisolated extension ProtoPublicationRow: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".PublicationRow"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}partner\0\u{1}site\0\u{1}terms\0\u{1}serial\0\u{3}published_at\0\u{3}published_by\0\u{1}state\0\u{3}ended_at\0\u{1}lease\0\u{3}lease_renewed_at\0\u{3}lease_ended_at\0\u{3}waived_through\0\u{1}subscription\0\u{3}subscription_wiped\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}partner\0\u{1}site\0\u{1}terms\0\u{1}serial\0\u{3}published_at\0\u{3}published_by\0\u{1}state\0\u{3}ended_at\0\u{1}lease\0\u{3}lease_renewed_at\0\u{3}lease_ended_at\0\u{3}waived_through\0\u{1}subscription\0\u{3}subscription_wiped\0\u{3}copy_diverged\0")
 
   fileprivate class _StorageClass {
     var _partner: String = String()
@@ -556,6 +561,7 @@ nonisolated extension ProtoPublicationRow: SwiftProtobuf.Message, SwiftProtobuf.
     var _waivedThrough: UInt32 = 0
     var _subscription: UInt64 = 0
     var _subscriptionWiped: Bool = false
+    var _copyDiverged: Bool = false
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -580,6 +586,7 @@ nonisolated extension ProtoPublicationRow: SwiftProtobuf.Message, SwiftProtobuf.
       _waivedThrough = source._waivedThrough
       _subscription = source._subscription
       _subscriptionWiped = source._subscriptionWiped
+      _copyDiverged = source._copyDiverged
     }
   }
 
@@ -612,6 +619,7 @@ nonisolated extension ProtoPublicationRow: SwiftProtobuf.Message, SwiftProtobuf.
         case 12: try { try decoder.decodeSingularUInt32Field(value: &_storage._waivedThrough) }()
         case 13: try { try decoder.decodeSingularUInt64Field(value: &_storage._subscription) }()
         case 14: try { try decoder.decodeSingularBoolField(value: &_storage._subscriptionWiped) }()
+        case 15: try { try decoder.decodeSingularBoolField(value: &_storage._copyDiverged) }()
         default: break
         }
       }
@@ -666,6 +674,9 @@ nonisolated extension ProtoPublicationRow: SwiftProtobuf.Message, SwiftProtobuf.
       if _storage._subscriptionWiped != false {
         try visitor.visitSingularBoolField(value: _storage._subscriptionWiped, fieldNumber: 14)
       }
+      if _storage._copyDiverged != false {
+        try visitor.visitSingularBoolField(value: _storage._copyDiverged, fieldNumber: 15)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -689,6 +700,7 @@ nonisolated extension ProtoPublicationRow: SwiftProtobuf.Message, SwiftProtobuf.
         if _storage._waivedThrough != rhs_storage._waivedThrough {return false}
         if _storage._subscription != rhs_storage._subscription {return false}
         if _storage._subscriptionWiped != rhs_storage._subscriptionWiped {return false}
+        if _storage._copyDiverged != rhs_storage._copyDiverged {return false}
         return true
       }
       if !storagesAreEqual {return false}

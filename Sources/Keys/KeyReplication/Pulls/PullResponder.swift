@@ -20,9 +20,10 @@ package struct PullResponder: Sendable {
     private let site: PartnerSite
 
     /// The caller has checked the request, and that a node of `site` has sent it. `now` is in milliseconds since 1970.
+    /// Without `grants`, the answer has neither material nor a lease.
     package init(
         to report: SubscriptionReport, of request: PullRequest, partner: String, site: PartnerSite, in view: KeyView,
-        now: Int64
+        now: Int64, grants: Bool = true
     ) {
         self.report = report
         self.site = site
@@ -31,7 +32,7 @@ package struct PullResponder: Sendable {
             key: key.id, partner: partner, servePlaintextAt: request.servePlaintextAt, report: report)
         let status = key.status(for: delivery, site: site, rule: rule)
         guard status != .unknown else { return }
-        if status == .published { key.grant(&delivery, now: now) }
+        if status == .published, grants { key.grant(&delivery, now: now) }
         self.delivery = delivery
 
         var after = key

@@ -45,8 +45,8 @@ package nonisolated struct Claviger_V1_Publication: @unchecked Sendable {
     set {_uniqueStorage()._partner = newValue}
   }
 
-  /// "active", "withheld" while the placement's rule does not allow the partner, "partner removed", "revoked", or
-  /// "interrupted" by a restore or a recovery.
+  /// "active", "withheld" while the placement's rule does not allow the partner, "partner removed", "revoked",
+  /// "interrupted" by a restore or a recovery, or "diverged" while the partner's copy has other versions.
   package var state: String {
     get {_storage._state}
     set {_uniqueStorage()._state = newValue}

@@ -27,6 +27,7 @@ package struct PublicationStatus: Sendable {
     package var state: String {
         switch publication.state {
         case .active where isPartnerRemoved: "partner removed"
+        case .active where publication.hasCopyDiverged: "diverged"
         case .active: isWithheld ? "withheld" : "active"
         case .revoked: "revoked"
         case .interrupted: "interrupted"

@@ -62,7 +62,7 @@ package struct PullService: Sendable {
         return (runtime, partner.name, site)
     }
 
-    /// A report whose versions exceed what is left of the pull's limit is answered as one that asks for none.
+    /// A report whose versions exceed what is left of the pull's limit gets none of them.
     private func responders(to request: PullRequest, of partner: String, at site: PartnerSite, in view: KeyView)
         -> [PullResponder]
     {
@@ -75,9 +75,8 @@ package struct PullService: Sendable {
                 room -= count
                 return whole
             }
-            var modest = report
-            modest.wantsVersions = false
-            return PullResponder(to: modest, of: request, partner: partner, site: site, in: view, now: now)
+            return PullResponder(
+                to: report, of: request, partner: partner, site: site, in: view, now: now, grants: false)
         }
     }
 

@@ -127,13 +127,14 @@ final class PartnerFixture {
             PullTicket(for: name ?? copyName, in: subscriber.view, settledIndex: settled, now: subscriber.time))
     }
 
-    func responder(to ticket: PullTicket, plaintextAt: [String] = ["EU"]) throws -> PullResponder {
+    func responder(to ticket: PullTicket, plaintextAt: [String] = ["EU"], grants: Bool = true) throws -> PullResponder {
         let request = PullRequest(
             placement: copyName.placement, servePlaintextAt: plaintextAt, reports: [ticket.report])
         try request.check()
         let site = try #require(owner.view.partner(named: "bank")?.site)
         return PullResponder(
-            to: ticket.report, of: request, partner: "bank", site: site, in: owner.view, now: owner.time)
+            to: ticket.report, of: request, partner: "bank", site: site, in: owner.view, now: owner.time,
+            grants: grants)
     }
 
     /// The owner commits what the ticket asks for, and answers.

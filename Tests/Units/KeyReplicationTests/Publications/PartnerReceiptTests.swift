@@ -194,6 +194,10 @@ struct PartnerReceiptTests {
         #expect(try pair.state == .diverged && pair.obstacle(2) == nil && !pair.ticket().report.wantsVersions)
         #expect(try pair.copy.versions.map(\.createdAt) == before.versions.map(\.createdAt))
         #expect(try !pair.copy.permits(.protect, version: KeyVersionNumber(2)))
+        #expect(try pair.key.publications[0].hasCopyDiverged)
+        try pair.subscriber.accept([.publication(.unsubscribe(pair.copyName, evenIfUsed: true, reportsWipe: true))])
+        try pair.pull()
+        #expect(try !pair.key.publications[0].hasCopyDiverged)
     }
 
     @Test func `the revocation of an earlier publication, restored from a backup, wipes nothing`() throws {

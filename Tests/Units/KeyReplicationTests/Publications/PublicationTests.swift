@@ -82,6 +82,14 @@ struct PublicationTests {
         #expect(response.versions.isEmpty && !response.answer.grantsLease)
     }
 
+    @Test func `a report that a full answer has no room for is not taken for a diverged copy`() throws {
+        let pair = try PartnerFixture()
+        try pair.pull(times: 2)
+        try pair.rotate()
+        let responder = try pair.responder(to: pair.ticket(), grants: false)
+        #expect(responder.command == nil && responder.delivery?.versions == [])
+    }
+
     @Test func `a lost answer counts as a delivery, and is repeated`() throws {
         let pair = try PartnerFixture()
         _ = try pair.send(pair.ticket())

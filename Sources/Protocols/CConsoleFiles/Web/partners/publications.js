@@ -35,6 +35,7 @@ const TONES = {
   withheld: "warning",
   "partner removed": "warning",
   interrupted: "warning",
+  diverged: "bad",
   revoked: "lock",
 };
 
