@@ -115,6 +115,7 @@ extension SimulatedFederation {
             return take(.finish(drawOpening(), attempt: attempt), for: job, at: node)
         }
         guard let epoch = wrapper.view.epochStatus.current, let epochKey = wrapper.store[epoch] else { return }
+        wrapper.history.restoredUnder[epochKey] = checker.groups[job.group]?.number
         // Two full parts do not fit into one entry.
         let firstPart = items.prefix(Self.itemsInEntry).firstIndex {
             if case .resourcePart = $0 { true } else { false }

@@ -61,6 +61,8 @@ final class WrapHistory {
     var exportCounts: [VersionIdentity: UInt64] = [:]
     /// By epoch key: the replicas that have ever stored it.
     var copies: [SymbolicKey: Set<ReplicaID>] = [:]
+    /// By epoch key: the history in which a restore has wrapped the tenant keys of a backup under it.
+    var restoredUnder: [SymbolicKey: Int] = [:]
     /// Disks that were taken out of their machines. Their keys exist until an operator destroys them.
     var lostDisks: [ReplicaID: SimulatedEpochStore] = [:]
     /// Holders since feature level `keyLifecycle`; receipts do not speak of earlier ones.

@@ -2,7 +2,7 @@ import KeyModel
 
 /// What is true of the keys that two federations share, whatever their rows say.
 struct PartnershipHistory {
-    /// A place in one history of the subscriber's log.
+    /// A place in one history of a side's log.
     struct Entry: Hashable {
         let history: Int
         let index: UInt64
@@ -45,6 +45,12 @@ struct PartnershipHistory {
     var unawaited: Set<VersionIdentity> = []
     var destroyedByOwner: Set<VersionIdentity> = []
     var revoked: Set<KeyID> = []
+    /// The subscriber's history in which it first said that a version is gone from its stores, since its delivery.
+    var declaredGoneIn: [VersionIdentity: Int] = [:]
+    /// The latest entries of these kinds in the owner's log.
+    var lastVote: Entry?
+    var lastRecovery: Entry?
+    var lastRevocations: [KeyName: Entry] = [:]
     /// Whether the owner's row of the partner names a law that the placement forbids; nil where that is not known.
     var isPartnerForbidden: Bool? = false
 

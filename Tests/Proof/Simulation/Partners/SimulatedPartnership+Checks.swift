@@ -2,7 +2,7 @@ import KeyModel
 import KeyReplication
 import Raft
 
-/// I64 to I70: what must hold between the owner of a key and an honest subscriber.
+/// I64, I65 and I67 to I70: what must hold between the owner of a key and an honest subscriber.
 extension SimulatedPartnership {
     // MARK: Following entries
 
@@ -18,6 +18,8 @@ extension SimulatedPartnership {
         } else if !isOwners {
             if let lease = history.proposedLeases[payload] { history.appliedLeases.append((index.rawValue, lease)) }
         } else if let command = try? KeyCommandCodec.decode(payload) {
+            let entry = PartnershipHistory.Entry(history: known.number, index: index.rawValue)
+            followApprovals(of: command.body, at: entry)
             follow(command.body, leaving: outcome.key)
         }
     }
@@ -59,6 +61,7 @@ extension SimulatedPartnership {
         note(.versionDelivered)
         history.departed.insert(version)
         history.forgotten.remove(version)
+        history.declaredGoneIn[version] = nil
         let row = owner.view?.key(version.key)?.key.version(version.number)
         // A node that halts or dies in the turn in which it applies an entry shows no rows with that entry.
         let isInUnshownEntry = { [self] in
@@ -92,31 +95,6 @@ extension SimulatedPartnership {
                 subscriber.view?.holder(node.replica.rawValue) != nil
             else { continue }
             for key in keys { check(copyOf: key, in: own, at: node) }
-        }
-    }
-
-    /// I66: no receipt is complete while an epoch key on a disk of the subscriber leads to the version.
-    private func checkReceipts(of key: Key, in view: KeyView) {
-        guard let wraps = subscriber.known?.wraps else { return }
-        for version in key.versions where version.state == .destroyed {
-            let identity = VersionIdentity(version, of: key)
-            guard let material = history.material[identity], !history.forgotten.contains(identity),
-                version.delivery(to: subscriber.name)?.attestedBy.isEmpty != false,
-                let receipt = view.receipt(for: version)
-            else { continue }
-            guard receipt.goneFromStores != nil else {
-                let isPastLease = receipt.partners.contains { $0.isUnusableByLease && !$0.isWiped }
-                if isPastLease, receipt.goneFromOwnStores != nil { note(.receiptOpenAfterLease) }
-                continue
-            }
-            note(.partnerReceiptCompleted)
-            for replica in wraps.holders.sorted() {
-                let store = subscriber.federation.epochKeys(of: replica, in: subscriber.group, wraps)
-                require(
-                    store?.values.contains { wraps.leads(from: $0, to: material.subscribers) } != true, "I66",
-                    "the receipt of version \(version.number) of \(key.name) is complete, and the subscriber's "
-                        + "\(replica.label) can open it")
-            }
         }
     }
 

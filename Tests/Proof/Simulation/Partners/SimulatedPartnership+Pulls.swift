@@ -15,6 +15,7 @@ extension SimulatedPartnership {
         /// Milliseconds by which the sender's date was ahead.
         let senderLead: Int64
         let hadNewestCount: Bool
+        let subscriberHistory: Int
     }
 
     /// An answer on the link. Its material is the owner's symbolic key of each version.
@@ -42,7 +43,8 @@ extension SimulatedPartnership {
                 for ticket in page {
                     let pull = Pull(
                         ticket: ticket, request: request, sender: holder, sentAt: now, senderLead: node.clock.lead,
-                        hadNewestCount: holder.view.lifecycle.elapsed == subscriber.view?.lifecycle.elapsed)
+                        hadNewestCount: holder.view.lifecycle.elapsed == subscriber.view?.lifecycle.elapsed,
+                        subscriberHistory: subscriber.history)
                     carry { [unowned self] in receive(pull) }
                 }
             }
@@ -79,6 +81,7 @@ extension SimulatedPartnership {
             let responder = PullResponder(
                 to: pull.ticket.report, of: pull.request, partner: subscriber.name, site: site, in: holder.view,
                 now: holder.node.clock.date(now))
+            if let key = responder.delivery?.key { noteDeclarations(in: pull, about: key) }
             // A busy node proposes nothing, and still answers.
             guard let command = responder.command, !strikes(oneIn: 8) else {
                 return respond(to: pull, by: responder, after: nil, at: holder)

@@ -107,7 +107,8 @@ final class SimulatedPartnership {
         checkBothSides()
         // What operators have proposed during the faults may still be committed for a while.
         let healingSince = max(owner.federation.healingSince, subscriber.federation.healingSince)
-        guard !isTroubled, now > healingSince + 3_000_000_000, unsettled == nil else { return }
+        let longestDelay: UInt64 = owner.federation.plan.faults.contains(.longDelays) ? 10_000_000_000 : 0
+        guard !isTroubled, now > healingSince + longestDelay + 3_000_000_000, unsettled == nil else { return }
         record("the partners are at rest")
         isAtRest = true
     }

@@ -17,7 +17,8 @@ struct PartnershipTests {
         (changes([.turnover, .loss]), [.deliveryNotRecorded, .receiptOpenAfterLease, .copyWipedBySilence]),
         (changes(.restores), [.publicationInterrupted, .partnerWipeAttested]),
         // Operators publish again only if the faults outlast the restore.
-        (changes(.restores, trouble: 20_000), [.keyWithheld, .subscriptionDiverged]),
+        (changes(.restores, trouble: 20_000), [.keyWithheld, .subscriptionDiverged, .restoreUndidWipe]),
+        (changes(.loss, trouble: 20_000), [.approvedRequestRevoked]),
         (changes([.recoveries, .returningDisks]), [.publicationInterrupted]),
     ]
     static let events = kinds.flatMap(\.events)
@@ -35,6 +36,11 @@ struct PartnershipTests {
             totals.add(result)
         }
         #expect(events.filter(totals.events.missing.contains) == [])
+    }
+
+    @Test func `the partners pull until a destruction that the network has delayed is committed`() {
+        let result = SeedRun.result(of: SimulationPlan(seed: 876_966_684_112))
+        #expect(result.violation == nil, "\(result.failure(commit: nil).joined(separator: "\n"))")
     }
 
     @Test("About one seed in seven has partners") func share() {
