@@ -17,11 +17,11 @@ struct PartnershipTests {
         (changes([.turnover, .loss]), [.deliveryNotRecorded, .receiptOpenAfterLease, .copyWipedBySilence]),
         (changes(.restores), [.publicationInterrupted, .partnerWipeAttested]),
         // Operators publish again only if the faults outlast the restore.
-        (changes(.restores, trouble: 20_000), [.keyWithheld, .subscriptionDiverged, .restoreUndidWipe]),
+        (changes(.restores, trouble: 20_000), [.keyWithheld, .subscriptionDiverged]),
         (changes(.loss, trouble: 20_000), [.approvedRequestRevoked]),
         (changes([.recoveries, .returningDisks]), [.publicationInterrupted]),
     ]
-    static let events = kinds.flatMap(\.events)
+    static let events = kinds.flatMap(\.events) + [RareEvent.restoreUndidWipe]
 
     private static func changes(_ faults: Faults, trouble: UInt64 = 4000) -> PlanChanges {
         PlanChanges(faults: [faults, .partners], clients: 0, placements: ["p1"], trouble: trouble)
@@ -36,6 +36,15 @@ struct PartnershipTests {
             totals.add(result)
         }
         #expect(events.filter(totals.events.missing.contains) == [])
+    }
+
+    /// Few seeds have a whole wipe and then a disaster before their backups are replaced.
+    @Test(arguments: [473, 539] as [UInt64])
+    func `after a wipe, only the epoch key of a later restore leads to the version`(seed: UInt64) throws {
+        let plan = try SimulationPlan(seed: seed).changed(by: Self.changes(.restores, trouble: 6000))
+        let result = SeedRun.result(of: plan)
+        #expect(result.violation == nil, "\(result.failure(commit: nil).joined(separator: "\n"))")
+        #expect(!result.events.missing.contains(.restoreUndidWipe))
     }
 
     @Test func `the partners pull until a destruction that the network has delayed is committed`() {
