@@ -3,8 +3,8 @@ import FoundationEssentials
 import StrictJSON
 import Transport
 
-/// A file with the authorities of another trust domain: the output of `claviger partner describe`, a bundle in PEM or in
-/// SPIFFE's JSON format, or one certificate in DER. Only its syntax is checked here. A node checks the rest when the
+/// A file with the authorities of another trust domain: the output of `claviger partner describe`, a bundle in PEM or
+/// in SPIFFE's JSON format, or one certificate in DER. Only its syntax is checked here. A node checks the rest when the
 /// partner is added.
 package struct TrustFile: Hashable, Sendable {
     /// The largest file that is read, in bytes.
