@@ -114,6 +114,7 @@ let package = Package(
         .target(name: "Wire", dependencies: ["Raft", protobuf], exclude: ["Protos"]),
         .target(name: "KeyCrypto", dependencies: ["COpenSSL", "CPlatform", "Bytes", "Sovereignty", crypto]),
         .target(name: "KeyFormats", dependencies: ["Bytes", "Files", "KeyCrypto", asn1]),
+        .target(name: "DatabasePasswords", dependencies: ["Bytes", "COpenSSL", crypto]),
         .target(name: "StreamEncryption", dependencies: ["Bytes", "Files", crypto]),
         .target(
             name: "AuditFormats",
@@ -639,7 +640,7 @@ let rooms: KeyValuePairs = [
     "Sources/Consensus": ["CRocksDB", "Cluster", "Peering", "Raft", "Storage", "Wire"],
     "Sources/Keys": [
         "Audit", "AuditFormats", "Backup", "CGFShare", "Compliance", "COpenSSL", "CPKCS11", "KeyCrypto", "KeyModel",
-        "KeyFormats", "KeyReplication", "Sealing", "StreamEncryption",
+        "KeyFormats", "KeyReplication", "Sealing", "StreamEncryption", "DatabasePasswords",
     ],
     "Sources/Services": [
         "DrillOperations",
