@@ -99,6 +99,15 @@ package final class FederationService: Sendable {
         return former + joined
     }
 
+    /// Where a placement of the directory serves plaintext. Only holders know of a stricter rule that stays in force
+    /// until approvers have agreed.
+    package func plaintextJurisdictions(of declared: Placement) -> [String] {
+        guard let own = core.placements[declared.name]?.view.placement?.placement else {
+            return declared.servePlaintextAt
+        }
+        return declared.noLooser(than: own).servePlaintextAt
+    }
+
     /// The incarnation of this node's disk.
     package var incarnation: UInt16 { core.cluster.replica.incarnation }
 

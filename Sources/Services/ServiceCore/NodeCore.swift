@@ -119,6 +119,14 @@ package final class NodeCore: Sendable {
         let state = directory.state
         return state.groups(of: name).flatMap(\.replicas).compactMap { state.node(replica: $0)?.apiEndpoint }
     }
+
+    /// The API endpoints of those holders whose regions may see the placement's plaintext.
+    func endpoints(servingPlaintextUnder rule: Placement) -> [String] {
+        let state = directory.state
+        let holders = state.groups(of: rule.name).flatMap(\.replicas).compactMap { state.node(replica: $0) }
+        let serving = holders.filter { state.region(named: $0.region).map(rule.permitsPlaintext(region:)) ?? false }
+        return serving.map(\.apiEndpoint)
+    }
 }
 
 extension GroupID {

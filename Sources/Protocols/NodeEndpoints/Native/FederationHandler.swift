@@ -139,6 +139,7 @@ package struct FederationHandler: NativeHandler {
             var message = Claviger_V1_Placement()
             message.name = placement.name.rawValue
             message.jurisdictions = placement.allowedJurisdictions
+            message.servePlaintextAt = federation.plaintextJurisdictions(of: placement)
             message.replicas = UInt32(placement.replicas)
             message.survive = placement.survive.rawValue
             message.preferredRegion = placement.leaderPreference.first ?? ""
