@@ -37,6 +37,8 @@ final class CallRace {
     private var lastStatus: GRPCStatus?
     /// The latest refusal of each node that has not failed otherwise since, the most recent last.
     private var refusals: [(link: NodeLink, status: GRPCStatus)] = []
+    /// The holders that have refused because their regions may not see the plaintext, the most recent last.
+    private var excluded: [(endpoint: ClientEndpoint, status: GRPCStatus)] = []
     /// Why there was no node to ask.
     private var lastError: ClientError?
     private var mayHaveHappened = false
@@ -69,7 +71,11 @@ final class CallRace {
             guard completion != nil else { return }
             switch result {
             case .success(let links):
-                candidates = links
+                candidates = links.filter { link in !excluded.contains { $0.endpoint == link.endpoint } }
+                if candidates.isEmpty, let last = excluded.last {
+                    answeredBy = last.endpoint.node
+                    return finish(.failure(ClientError(last.status)))
+                }
                 next = 0
                 attemptNext()
             case .failure(let error) where error.code == .unreachable && !request.asksOnce:
@@ -120,6 +126,7 @@ final class CallRace {
     private func ended(_ attempt: UInt64, link: NodeLink?, _ result: Result<ByteBuffer, GRPCStatus>) {
         running.removeAll { $0.number == attempt }
         guard completion != nil, let link else { return }
+        if let status = plaintextRefusal(in: result) { return exclude(link, for: status) }
         switch result {
         case .success(let message):
             link.succeeded()
@@ -156,6 +163,28 @@ final class CallRace {
             // The call's own timer may fire a moment after its last attempt has ended.
             if request.deadline <= .now() { expire() } else { attemptNext() }
         }
+    }
+
+    private func plaintextRefusal(in result: Result<ByteBuffer, GRPCStatus>) -> GRPCStatus? {
+        guard request.route.carriesPlaintext else { return nil }
+        switch result {
+        case .failure(let status):
+            return PlaintextCalls.isRefusal(status) ? status : nil
+        case .success(let reply):
+            // The reply of a batch is decoded twice, so only where a holder can be excluded.
+            guard core.mayExcludeHolders(on: request.route) else { return nil }
+            return PlaintextCalls.refusal(inReply: reply, to: request.method)
+        }
+    }
+
+    /// Begins anew without this holder. The rule may have changed, so the other candidates are chosen again too.
+    private func exclude(_ link: NodeLink, for status: GRPCStatus) {
+        link.succeeded()
+        request.trace?.refused(.sovereigntyViolation)
+        excluded.append((link.endpoint, status))
+        core.notePlaintextRefusal(by: link, on: request.route)
+        next = candidates.count
+        if running.isEmpty { beginRound() }
     }
 
     private func note(_ status: GRPCStatus, of link: NodeLink) {

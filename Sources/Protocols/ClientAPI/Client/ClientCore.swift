@@ -19,6 +19,8 @@ final class ClientCore {
     private var links: [ClientEndpoint: NodeLink] = [:]
     private var lastAnswered: [CallRoute: ClientEndpoint] = [:]
     private var waiting: [() -> Void] = []
+    /// The calls that wait for a holder on this route to say where plaintext is served.
+    private var awaitingRule: [CallRoute: [(ClientError?) -> Void]] = [:]
     private var isRefreshing = false
     private var isRefreshPlanned = false
     private var isClosed = false
@@ -35,10 +37,13 @@ final class ClientCore {
     func withCandidates(_ route: CallRoute, _ body: @escaping (Result<[NodeLink], ClientError>) -> Void) {
         guard !isClosed else { return body(.failure(ClientError(.cancelled, "the client is closed"))) }
         let needsMap = if case .anywhere = route { false } else { configuration.asksOthers }
-        guard needsMap, !isLearned || map.unknownPlacement(in: route) != nil else { return body(found(route)) }
+        guard needsMap, !isLearned || map.unknownPlacement(in: route) != nil else {
+            return withConfirmedCandidates(route, body)
+        }
         waiting.append { [weak self] in
             guard let self else { return body(.failure(ClientError(.cancelled, "the client is closed"))) }
-            body(self.isLearned ? self.found(route) : .failure(self.describeError))
+            guard self.isLearned else { return body(.failure(self.describeError)) }
+            self.withConfirmedCandidates(route, body)
         }
         // Calls with a wrong name must not cause a refresh each.
         if isLearned { refreshSoon() } else { refresh() }
@@ -49,7 +54,7 @@ final class ClientCore {
 
     /// Reports a failover. A refresh often finds a lost node before any call does, so failed attempts would miss it.
     func noteAnswer(from link: NodeLink, on route: CallRoute) {
-        guard let onFailover = configuration.onFailover, case .holders = route else { return }
+        guard let onFailover = configuration.onFailover, case .holders = route.base else { return }
         guard lastAnswered.updateValue(link.endpoint, forKey: route) != link.endpoint else { return }
         let preferred = map.candidates(for: route, preferring: configuration.preferredRegions)?.first
         if link.endpoint != preferred { onFailover() }
@@ -58,7 +63,8 @@ final class ClientCore {
     /// Nil until the federation has described the placement.
     func holderCount(of placement: String) -> FailoverClient.HolderCount? {
         guard let holders = map.placements[placement]?.endpoints else { return nil }
-        let reachable = holders.compactMap { links[$0] }.count { !$0.isAvoided && $0.client.failure == nil }
+        let serving = map.candidates(for: .plaintext(.holders(placement: placement, isWrite: false)), preferring: [])
+        let reachable = (serving ?? []).compactMap { links[$0] }.count { !$0.isAvoided && $0.client.failure == nil }
         return FailoverClient.HolderCount(all: holders.count, reachable: reachable)
     }
 
@@ -80,7 +86,7 @@ final class ClientCore {
         guard let endpoints = candidates else {
             refreshSoon()
             let unknown = map.unknownPlacement(in: route)
-            if case .commonHolders(let first, let second) = route {
+            if case .commonHolders(let first, let second) = route.base {
                 let cause = unknown.map { ": \($0)" } ?? ""
                 return .failure(
                     ClientError(.sovereigntyViolation, "no node holds both \(first) and \(second)\(cause)"))
@@ -89,7 +95,8 @@ final class ClientCore {
         }
         guard !endpoints.isEmpty else {
             refreshSoon()
-            return .failure(ClientError(.unreachable, "no known node may serve this request"))
+            let unserved = ClientError(.unreachable, "no known node may serve this request")
+            return .failure(map.exclusion(ofAllOn: route) ?? unserved)
         }
         do {
             let links = try endpoints.map { try link(to: $0) }
@@ -105,6 +112,37 @@ final class ClientCore {
         links[endpoint] = new
         new.client.warmUp()
         return new
+    }
+
+    // MARK: - Plaintext
+
+    /// Whether a holder on the route may refuse a call because of its region.
+    func mayExcludeHolders(on route: CallRoute) -> Bool { map.mayExcludeHolders(on: route) }
+
+    /// Keeps plaintext from a holder that has refused it, and has the rule asked for again.
+    func notePlaintextRefusal(by link: NodeLink, on route: CallRoute) {
+        map.noteRefusal(by: link.endpoint.node, on: route)
+    }
+
+    /// Asks a holder where plaintext is served first, if only other nodes have said so.
+    private func withConfirmedCandidates(
+        _ route: CallRoute, _ body: @escaping (Result<[NodeLink], ClientError>) -> Void
+    ) {
+        guard map.needsConfirmation(route), case .success = found(route.base) else { return body(found(route)) }
+        let isAsking = awaitingRule[route.base] != nil
+        awaitingRule[route.base, default: []].append { [weak self] failure in
+            guard let self, !self.isClosed else {
+                return body(.failure(ClientError(.cancelled, "the client is closed")))
+            }
+            guard self.map.needsConfirmation(route) else { return body(self.found(route)) }
+            if let failure, !failure.failures.isEmpty { return body(.failure(failure)) }
+            let cause = failure.map { ": \($0)" } ?? ""
+            body(.failure(ClientError(.unreachable, "no holder said which regions may see the plaintext\(cause)")))
+        }
+        guard !isAsking else { return }
+        describe(at: route.base) { [weak self] failure in
+            for resume in self?.awaitingRule.removeValue(forKey: route.base) ?? [] { resume(failure) }
+        }
     }
 
     // MARK: - Learning
@@ -143,21 +181,35 @@ final class ClientCore {
     private func refresh() {
         guard !isRefreshing, !isClosed, configuration.asksOthers else { return }
         isRefreshing = true
-        let request = CallRace.Request(
-            method: FederationMethod.describe, message: ByteBuffer(), route: .anywhere, mayHedge: true,
-            deadline: .now() + .seconds(3))
-        CallRace(core: self, request: request) { [weak self] in self?.refreshed($0) }.start()
+        describe(at: .anywhere) { [weak self] in self?.refreshed(failure: $0) }
     }
 
-    private func refreshed(_ result: Result<ByteBuffer, ClientError>) {
-        isRefreshing = false
-        if case .failure(let error) = result { refreshError = error }
-        if case .success(let message) = result,
-            let answer = try? Claviger_V1_DescribeFederationResponse(serializedBytes: Array(message.readableBytesView)),
-            !answer.nodes.isEmpty
-        {
-            adopt(FederationMap(answer, configured: configuration.endpoints, after: map))
+    /// Adopts the description of a node on the route. `completion` gets the error if no node has answered.
+    private func describe(at route: CallRoute, completion: @escaping (ClientError?) -> Void) {
+        let request = CallRace.Request(
+            method: FederationMethod.describe, message: ByteBuffer(), route: route, mayHedge: true,
+            deadline: .now() + .seconds(3))
+        let race = CallRace(core: self, request: request) { [weak self] result in
+            switch result {
+            case .success(let message):
+                self?.adopt(description: message)
+                completion(nil)
+            case .failure(let error):
+                completion(error)
+            }
         }
+        race.start()
+    }
+
+    private func adopt(description message: ByteBuffer) {
+        let answer = try? Claviger_V1_DescribeFederationResponse(serializedBytes: Array(message.readableBytesView))
+        guard let answer, !answer.nodes.isEmpty else { return }
+        adopt(FederationMap(answer, configured: configuration.endpoints, after: map))
+    }
+
+    private func refreshed(failure: ClientError?) {
+        isRefreshing = false
+        if let failure { refreshError = failure }
         let resumed = waiting
         waiting = []
         for body in resumed { body() }

@@ -92,7 +92,7 @@ extension Claviger_V1_ItemStatus {
         return status
     }
 
-    fileprivate var grpcStatus: GRPCStatus {
+    var grpcStatus: GRPCStatus {
         GRPCStatus(GRPCCode(rawValue: Int(code)) ?? .unknown, message, metadata: [ErrorMetadata.code: reason])
     }
 

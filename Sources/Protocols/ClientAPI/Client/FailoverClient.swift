@@ -5,7 +5,7 @@ import UnaryGRPC
 
 /// A client of a whole federation. It sends each call to a node that may hold the key, the nearest first, and goes on
 /// to the next one within the caller's time when a node or a region fails. A key never travels to a node outside its
-/// placement.
+/// placement, and plaintext never to a holder that the placement's `servePlaintextAt` excludes.
 package final class FailoverClient: Sendable {
     private let core: NIOLoopBound<ClientCore>
     private let eventLoop: any EventLoop
@@ -48,7 +48,7 @@ package final class FailoverClient: Sendable {
     /// How many nodes hold a placement.
     package struct HolderCount: Sendable {
         package let all: Int
-        /// Those whose connection has not failed, and that the client does not avoid.
+        /// Those that may see plaintext, whose connection has not failed, and that the client does not avoid.
         package let reachable: Int
     }
 
@@ -72,7 +72,7 @@ package final class FailoverClient: Sendable {
             throw ClientError(.invalidRequest, "the request cannot be encoded")
         }
         let sent = CallRace.Request(
-            method: method, message: ByteBuffer(bytes: bytes), route: route, mayHedge: mayHedge,
+            method: method, message: ByteBuffer(bytes: bytes), route: route.narrowed(for: method), mayHedge: mayHedge,
             deadline: .now() + (timeout ?? defaultTimeout), asksOnce: asksOnce, changesNothing: changesNothing,
             trace: Self.trace, extraTime: extraTime, extraReplyTime: extraReplyTime)
         let reply = try await race(sent).get()

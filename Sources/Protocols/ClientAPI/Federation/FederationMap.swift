@@ -8,11 +8,17 @@ struct FederationMap: Sendable {
         /// The node that leads, as last known.
         var leader: String
         var jurisdictions: [String]
+        var plaintext: PlaintextRule
+
+        /// With one jurisdiction, `servePlaintextAt` can only be that one.
+        var mayExcludeHolders: Bool { jurisdictions.count > 1 }
     }
 
     private(set) var nodes: [ClientEndpoint]
     private(set) var placements: [String: Holders] = [:]
 
+    /// The jurisdictions of each region, by its name.
+    private var regionalJurisdictions: [String: [String]] = [:]
     /// What each node said of itself when this client first heard of it.
     private var firstAdvertised: [String: ClientEndpoint] = [:]
     /// By name: the latest incarnation that any answer has shown. A node that lags cannot take it back.
@@ -42,10 +48,13 @@ struct FederationMap: Sendable {
             let latest = max(node.incarnation, isComparable ? before?.latest.number ?? 0 : 0)
             incarnations[node.name] = (node.number, ServerIncarnation(lineage: answer.lineage, number: latest))
         }
+        for region in answer.regions { regionalJurisdictions[region.name] = region.jurisdictions }
         for placement in answer.placements {
+            var plaintext = former.placements[placement.name]?.plaintext ?? PlaintextRule()
+            plaintext.learn(placement.servePlaintextAt, fromHolder: placement.holders.contains(answer.answeredBy))
             placements[placement.name] = Holders(
                 endpoints: placement.holders.compactMap { byName[$0] }, leader: placement.leader,
-                jurisdictions: placement.jurisdictions)
+                jurisdictions: placement.jurisdictions, plaintext: plaintext)
         }
     }
 
@@ -72,7 +81,46 @@ struct FederationMap: Sendable {
             guard let first = placements[first], let second = placements[second] else { return nil }
             let common = first.endpoints.filter(second.endpoints.contains)
             return common.isEmpty ? nil : order(common, regions)
+        case .plaintext(let base):
+            let all = candidates(for: base, preferring: regions)
+            guard mayExcludeHolders(on: base) else { return all }
+            return all?.filter { endpoint in base.placements.allSatisfy { admits(endpoint, toPlaintextOf: $0) } }
         }
+    }
+
+    /// Whether a placement of the route could keep its plaintext from some of its holders.
+    func mayExcludeHolders(on route: CallRoute) -> Bool {
+        route.placements.contains { placements[$0]?.mayExcludeHolders == true }
+    }
+
+    /// Whether a holder has to say where plaintext is served before a call may take this route.
+    func needsConfirmation(_ route: CallRoute) -> Bool {
+        guard route.carriesPlaintext else { return false }
+        return route.placements.contains { name in
+            guard let holders = placements[name] else { return false }
+            return holders.mayExcludeHolders && !holders.plaintext.isConfirmed
+        }
+    }
+
+    /// Keeps plaintext from a node that has refused it.
+    mutating func noteRefusal(by node: String, on route: CallRoute) {
+        // A refusal on a route with two placements may be about either, and must not hold up the calls of the other.
+        guard route.placements.count == 1, let name = route.placements.first else { return }
+        placements[name]?.plaintext.noteRefusal(by: node)
+    }
+
+    /// The error of a route whose holders may all not see its plaintext; nil for any other route.
+    func exclusion(ofAllOn route: CallRoute) -> ClientError? {
+        guard route.carriesPlaintext, candidates(for: route.base, preferring: [])?.isEmpty == false else { return nil }
+        return ClientError(
+            .sovereigntyViolation,
+            "no holder of \(route.placements.joined(separator: " and ")) is in a region that may see the plaintext: "
+                + "check servePlaintextAt in the topology, and see `claviger doctor`")
+    }
+
+    private func admits(_ endpoint: ClientEndpoint, toPlaintextOf placement: String) -> Bool {
+        let regional = regionalJurisdictions[endpoint.region] ?? []
+        return placements[placement]?.plaintext.admits(endpoint.node, under: regional) ?? false
     }
 
     /// A sentence that names the route's unknown placement and the known ones. Nil if all of its placements are known.
@@ -116,6 +164,25 @@ enum CallRoute: Sendable, Hashable {
     case holders(placement: String, isWrite: Bool)
     /// The nodes that hold both placements.
     case commonHolders(String, String)
+    /// Those nodes of another route whose regions may see the plaintext of its placements.
+    indirect case plaintext(CallRoute)
+
+    /// The route for a call of this method. A call that names its node goes there whatever it carries.
+    func narrowed(for method: String) -> CallRoute {
+        switch self {
+        case .holders, .commonHolders: PlaintextCalls.methods.contains(method) ? .plaintext(self) : self
+        case .anywhere, .node, .plaintext: self
+        }
+    }
+
+    var carriesPlaintext: Bool {
+        if case .plaintext = self { true } else { false }
+    }
+
+    /// The route without regard to plaintext.
+    var base: CallRoute {
+        if case .plaintext(let base) = self { base } else { self }
+    }
 
     /// The placements that the call is about.
     var placements: [String] {
@@ -124,6 +191,7 @@ enum CallRoute: Sendable, Hashable {
         case .node(_, let placement): placement.isEmpty ? [] : [placement]
         case .holders(let placement, _): [placement]
         case .commonHolders(let first, let second): [first, second]
+        case .plaintext(let base): base.placements
         }
     }
 }

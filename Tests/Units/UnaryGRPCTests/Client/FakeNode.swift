@@ -7,11 +7,13 @@ import UnaryGRPC
 
 /// A node that answers as told.
 final class FakeNode: UnaryService {
-    enum Mood { case good, unavailable, silent, noLeader, refusing, busy }
+    enum Mood { case good, unavailable, silent, noLeader, refusing, busy, withoutPlaintext }
 
     let name: String
     let region: String
-    let methods = KeyMethod.all + FederationMethod.all
+    static let keyMethods = KeyMethod.all + [SecretMethod.putSecret.path]
+
+    let methods = FakeNode.keyMethods + FederationMethod.all
     let mood = Mutex(Mood.good)
     let description = Mutex(Claviger_V1_DescribeFederationResponse())
     /// Key calls that arrived.
@@ -29,7 +31,7 @@ final class FakeNode: UnaryService {
     }
 
     func handle(_ call: UnaryCall) {
-        let isKeyCall = call.methodIndex < KeyMethod.all.count
+        let isKeyCall = call.methodIndex < Self.keyMethods.count
         if isKeyCall {
             keyCalls.add(1, ordering: .relaxed)
             requestIDs.withLock { $0.append(call.requestID) }
@@ -56,16 +58,24 @@ final class FakeNode: UnaryService {
                     metadata: [ErrorMetadata.code: "sovereigntyViolation", ErrorMetadata.endpoints: "a:1,b:2"]))
         case .busy where isKeyCall:
             return call.fail(GRPCStatus(.resourceExhausted, "too many calls at a time", wasProcessed: false))
-        case .good, .noLeader, .refusing, .busy: break
+        case .withoutPlaintext where isKeyCall && call.method != KeyMethod.createKey: return refusePlaintext(call)
+        case .good, .noLeader, .refusing, .busy, .withoutPlaintext: break
         }
         switch call.method {
         case FederationMethod.describe:
             describeCalls.add(1, ordering: .relaxed)
-            answer(call, description.withLock { $0 })
+            var reply = description.withLock { $0 }
+            reply.answeredBy = name
+            answer(call, reply)
         case KeyMethod.encrypt:
             var reply = Claviger_V1_EncryptResponse()
             reply.keyVersion = 7
             answer(call, reply)
+        case KeyMethod.encryptBatch:
+            var item = Claviger_V1_EncryptBatchResponse.Item()
+            item.result.keyVersion = 7
+            answer(call, Claviger_V1_EncryptBatchResponse.with { $0.items = [item] })
+        case SecretMethod.putSecret.path: answer(call, Claviger_V1_PutSecretResponse.with { $0.version.number = 7 })
         case KeyMethod.createKey:
             var reply = Claviger_V1_KeyResponse()
             reply.key.name = name
@@ -73,6 +83,19 @@ final class FakeNode: UnaryService {
         case FederationMethod.nodeStatus: answer(call, Claviger_V1_NodeStatusResponse())
         default: call.fail(GRPCStatus(.unimplemented))
         }
+    }
+
+    private func refusePlaintext(_ call: UnaryCall) {
+        let text = "plaintext of placement eu is not served in region \(region)"
+        guard call.method == KeyMethod.encryptBatch else {
+            let metadata = [ErrorMetadata.code: "sovereigntyViolation"]
+            return call.fail(GRPCStatus(.permissionDenied, text, metadata: metadata))
+        }
+        var item = Claviger_V1_EncryptBatchResponse.Item()
+        item.status.code = UInt32(GRPCCode.permissionDenied.rawValue)
+        item.status.reason = "sovereigntyViolation"
+        item.status.message = text
+        answer(call, Claviger_V1_EncryptBatchResponse.with { $0.items = [item] })
     }
 
     private func answer(_ call: UnaryCall, _ message: some Message) {

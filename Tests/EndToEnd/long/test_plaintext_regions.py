@@ -1,0 +1,74 @@
+"""Clients send no plaintext to a holder that `servePlaintextAt` excludes, and do not fail because of it."""
+
+import json
+import re
+from collections.abc import Iterator
+from dataclasses import replace
+
+import pytest
+from audit_searches import records
+from vault_site import VaultSite
+
+from local_federation import ROOT, Federation, wait_for
+
+# It leads the placement, and is the first node that clients and the proxy know.
+EXCLUDED = "eu-west"
+
+
+@pytest.fixture(scope="module")
+def site(programs, tmp_path_factory) -> Iterator[VaultSite]:
+    text = (ROOT / "topology/three.yaml").read_text(encoding="utf-8")
+    text = re.sub(r"metricsPort: 760(\d)", r"\g<0>, httpPort: 770\1", text)
+    text = text.replace("eu-west: {cloud: aws, jurisdictions: [EU]}", "eu-west: {cloud: aws, jurisdictions: [CH]}")
+    text = text.replace("eu: {jurisdictions: [EU],", "eu: {jurisdictions: [EU, CH], servePlaintextAt: [EU],")
+    topology = tmp_path_factory.mktemp("plaintext") / "excluded.yaml"
+    topology.write_text(text, encoding="utf-8")
+    with Federation(programs) as federation:
+        federation.up(topology)
+        wait_for("the excluded node leads", lambda: federation.leader("eu") == EXCLUDED)
+        yield VaultSite(federation)
+
+
+def refusals(site: VaultSite, tenant: str) -> list[str]:
+    """The actions of the tenant's calls that have reached a node which may not see their plaintext."""
+    found = records(site.federation, f"search eu --tenant {tenant}")
+    assert found, "The search does not find the tenant's records."
+    return [row["action"] for row in found if row["outcome"] == "sovereigntyViolation"]
+
+
+def test_a_direct_call_is_refused_and_names_only_the_holders_that_serve(site):
+    endpoints = site.federation.endpoints()
+    only = f"--only --endpoint {endpoints.pop(EXCLUDED)}"
+    result = site.claviger(f"secret put eu/direct/secret/db password=x {only}", check=False)
+    assert "plaintext of placement eu is not served in region eu-west" in result.stderr
+    allowed = re.findall(r"\(allowed: ([^)]*)\)", result.stderr)
+    assert sorted(allowed[0].split(", ")) == sorted(endpoints.values())
+    assert refusals(site, "direct") == ["updateSecret"]
+
+
+def test_the_command_line_passes_the_excluded_leader_by(site):
+    site.claviger("secret put eu/shell/secret/db password=first")
+    site.claviger("secret put eu/shell/secret/db user=shop --patch")
+    assert json.loads(site.claviger("secret get eu/shell/secret/db --raw").stdout)["password"] == "first"
+    site.claviger("key create eu/shell/orders")
+    ciphertext = site.claviger("encrypt eu/shell/orders", stdin=b"order 7").stdout
+    assert site.claviger("decrypt", stdin=ciphertext).stdout == b"order 7"
+    site.claviger("key create eu/shell/releases --algorithm ed25519")
+    site.claviger("sign eu/shell/releases", stdin=b"release 1")
+    assert refusals(site, "shell") == []
+
+
+def test_a_plugin_in_the_excluded_region_uses_the_other_holders(site):
+    site.claviger("key create eu/plugin/kubernetes")
+    # A plugin listens only after it has encrypted and decrypted.
+    assert site.federation.start_plugin("eu/plugin/kubernetes", regions=[EXCLUDED]).is_listening()
+    assert refusals(site, "plugin") == []
+
+
+def test_the_proxy_passes_the_excluded_node_by(site):
+    direct = site.caller("eu/proxied").at(EXCLUDED)
+    assert direct.get("secret/data/db").status == 403
+    with site.proxy() as url:
+        caller = replace(direct, url=url)
+        caller.post("secret/data/db", {"data": {"password": "first"}}).ok()
+        assert caller.get("secret/data/db").data["data"] == {"password": "first"}
