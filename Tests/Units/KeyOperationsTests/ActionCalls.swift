@@ -170,7 +170,7 @@ struct ActionCalls: Sendable {
             [Row(level: .federation, call: whole(action, of: ""))]
         // Statements cannot select these by keys. test_vault_rights.py has their table.
         case .readSecret, .createSecret, .updateSecret, .deleteSecret, .destroySecret, .describeSecret, .listSecrets,
-            .configureSecret, .manageMounts, .createSecretId, .login, .useToken:
+            .configureSecret, .manageMounts, .createSecretId, .scheduleSecret, .manageSecretRules, .login, .useToken:
             []
         case .publishKey, .revokePublication, .subscribeKey: [rowOfPublications(action)]
         // No policy decides a pull.

@@ -83,6 +83,8 @@ extension Action {
             .init(level: 5, .secret, in: [.secrets])
         case .destroySecret: .init(level: 5, .secret, in: [.secrets], forbiddenWith: [.deleteSecret])
         case .manageMounts, .createSecretId: .init(level: 5, .tenant, in: [])
+        case .scheduleSecret: .init(level: 5, .secret, in: [])
+        case .manageSecretRules: .init(level: 5, .tenant, in: [])
         case .releaseKey, .publishKey: .init(level: 5, .key, in: [], forbiddenWith: [.decrypt, .exportKey])
         case .revokePublication: .init(level: 5, .key, in: [.manage], forbiddenWith: [.disableKey])
         // A subscription can name any key that a partner publishes, whichever tenant it was meant for.

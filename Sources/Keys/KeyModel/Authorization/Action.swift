@@ -16,6 +16,7 @@ package enum Action: String, Hashable, Sendable, CaseIterable {
     case readSecret, createSecret, updateSecret, deleteSecret, destroySecret
     case describeSecret, listSecrets, configureSecret
     case manageMounts, createSecretId
+    case scheduleSecret, manageSecretRules
     case login, useToken
     case releaseKey
     case publishKey, revokePublication, subscribeKey, pullKeys

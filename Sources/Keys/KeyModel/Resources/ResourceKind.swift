@@ -37,6 +37,8 @@ package struct ResourceKind: Hashable, Sendable {
         ResourceKind(22, "kv-metadata", level: 5, [.backedUp, .restoredWithTenant, .inMemory]),
         ResourceKind(23, "kv-config", level: 5, [.backedUp, .restoredWithTenant, .inMemory]),
         ResourceKind(24, "kv-receipt", level: 5, [.backedUp, .inMemory, .deletedAtExpiry]),
+        ResourceKind(47, "kv-rule", level: 5, [.backedUp, .restoredWithTenant, .inMemory]),
+        ResourceKind(48, "kv-schedule", level: 5, [.backedUp, .restoredWithTenant, .inMemory]),
         ResourceKind(30, "cluster-records", level: 5, [.backedUp, .restoredWithTenant, .inMemory, .attachedToKey]),
         ResourceKind(37, "object-id", level: 5, [.backedUp, .restoredWithTenant, .inMemory, .attachedToKey]),
         ResourceKind(38, "key-certificate", level: 5, [.backedUp, .restoredWithTenant, .inMemory, .attachedToKey]),

@@ -13,6 +13,8 @@ package struct Secret: Hashable, Sendable {
     package var settings = SecretSettings()
     /// Whether a resource of the kind `secretMetadata` has the same name.
     package var hasMetadata = false
+    /// Whether a resource of the kind `secretSchedule` has the same name, or may be restored under it.
+    package var hasSchedule = false
     /// What the latest import has noted.
     package var origin: [UInt8] = []
     /// The kept versions, oldest first. Their numbers have no gaps.
@@ -50,7 +52,7 @@ package struct Secret: Hashable, Sendable {
         var reader = ByteReader(body)
         guard reader.integer(UInt8.self) == Self.format, let id = reader.secretID(),
             let createdAt = reader.integer(Int64.self), let updatedAt = reader.integer(Int64.self),
-            let settings = SecretSettings(reading: &reader), let hasMetadata = reader.flag(),
+            let settings = SecretSettings(reading: &reader), let flags = reader.integer(UInt8.self), flags < 4,
             let origin = reader.field(), let first = reader.integer(UInt64.self),
             let count = reader.integer(UInt16.self), count <= SecretLimits.versions, (first == 0) == (count == 0),
             first <= UInt64(Int64.max)
@@ -58,7 +60,8 @@ package struct Secret: Hashable, Sendable {
         self.init(id: id, createdAt: createdAt)
         self.updatedAt = updatedAt
         self.settings = settings
-        self.hasMetadata = hasMetadata
+        hasMetadata = flags & 1 != 0
+        hasSchedule = flags & 2 != 0
         self.origin = origin
         versions.reserveCapacity(Int(count) + 1)
         for number in first..<first + UInt64(count) {
@@ -75,7 +78,9 @@ package struct Secret: Hashable, Sendable {
         bytes.append(bigEndian: createdAt)
         bytes.append(bigEndian: updatedAt)
         settings.write(to: &bytes)
-        bytes.append(hasMetadata ? 1 : 0)
+        var flags: UInt8 = hasMetadata ? 1 : 0
+        if hasSchedule { flags |= 2 }
+        bytes.append(flags)
         bytes.append(sized: origin)
         bytes.append(bigEndian: versions.first?.number ?? 0)
         bytes.append(bigEndian: UInt16(clamping: versions.count))

@@ -27,8 +27,23 @@ package struct SecretCommand: Hashable, Sendable {
         package var requiresSecret = false
         package var imported: Import?
         package var rights: Rights = []
+        /// Requires a new version that is not imported.
+        package var schedule: ScheduleStep?
 
         package init(secretID: SecretID) { self.secretID = secretID }
+
+        /// Whether the secret's schedule, and no caller, adds the version.
+        package var renewsSchedule: Bool {
+            if case .renew? = schedule { true } else { false }
+        }
+    }
+
+    /// What a new version does to the secret's schedule.
+    package enum ScheduleStep: Hashable, Sendable {
+        /// The version begins the first period, and the plan replaces any earlier one.
+        case start(SecretSchedule.Plan)
+        /// The version ends the period that began with the version of this id. It is refused in any other period.
+        case renew(after: SecretID)
     }
 
     /// What the policies allow the caller, as far as the state of the secret decides what is needed.

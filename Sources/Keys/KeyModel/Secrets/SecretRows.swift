@@ -12,6 +12,10 @@ extension ResourceKindNumber {
     package static let secretDefaults = ResourceKindNumber(23)
     /// A `SecretDestruction`, whose name begins with the id of its secret.
     package static let secretReceipt = ResourceKindNumber(24)
+    /// A `SecretRule`, under a name that its tenant has chosen.
+    package static let secretRule = ResourceKindNumber(47)
+    /// A `SecretSchedule`, named by the secret's path.
+    package static let secretSchedule = ResourceKindNumber(48)
 }
 
 extension ResourceID {
@@ -27,6 +31,10 @@ extension ResourceID {
 
     package init(secretDefaults mount: String, of tenant: TenantName) {
         self.init(kind: .secretDefaults, tenant: tenant, name: mount)
+    }
+
+    package init(secretSchedule path: String, of tenant: TenantName) {
+        self.init(kind: .secretSchedule, tenant: tenant, name: path)
     }
 }
 
@@ -71,6 +79,7 @@ extension Resource {
             guard let row = SecretValueRow(body: body), let value = SecretID(hexadecimal: id.name) else { break }
             return secret(at: row.path)?.versions.contains { $0.id == value && !$0.isDestroyed } != true
         case .secretMetadata where SecretMetadata(body: body) != nil: return secret(at: id.name)?.hasMetadata != true
+        case .secretSchedule where SecretSchedule(body: body) != nil: return secret(at: id.name)?.hasSchedule != true
         default: break
         }
         return false

@@ -24,6 +24,7 @@ extension KeyStateMachine {
         if new == nil {
             table.removeResource(old.id)
             closeRequests(afterDeleting: old.id, in: &table)
+            noteEndOfSchedule(afterDeleting: old.id, in: &table)
         }
         if let body = old.storedBody, body != new?.storedBody {
             table.removeParts(of: old.id, body: body, count: body.partCount)

@@ -205,6 +205,7 @@ extension KeyCommand {
         case .maintenance(.tick), .maintenance(.destroyDue), .maintenance(.expireResources): true
         case .maintenance(.endLeases), .publication(.applyPull), .publication(.recordDelivery): true
         case .rotateKey: header.principal.hasPrefix("node/")
+        case .secret: body.renewsSchedule
         default: false
         }
     }

@@ -52,7 +52,9 @@ extension KeyStateMachine {
         }
         let kept = changes.filter { !obsolete.contains($0.id) && !isAttachedToDestroyedKey($0.id, in: &table) }
         if kept.isEmpty, !changes.isEmpty { return .resources(generation: 0) }
-        return .resources(generation: try ResourceBatch(kept, now: now, in: &table).write(to: &table))
+        let lifecycle = table.lifecycle()
+        let added = kept.map { withOwnCountedTime($0, now: now, in: lifecycle) }
+        return .resources(generation: try ResourceBatch(added, now: now, in: &table).write(to: &table))
     }
 }
 

@@ -25,6 +25,13 @@ extension SecretEdit {
             removeValues(of: changed.versions.prefix(surplus))
             changed.versions.removeFirst(surplus)
         }
+        if let step = update.schedule {
+            guard update.version != nil, update.imported == nil, let added = changed.versions.last else {
+                throw malformed
+            }
+            try beginPeriod(by: step, with: added, in: &table)
+            changed.hasSchedule = true
+        }
         secret = changed
         try checkQuotas(in: &table)
         return update.version == nil ? nil : changed.versions.last
@@ -45,7 +52,7 @@ extension SecretEdit {
                 throw Refusal(current == nil ? .secretCreationDenied : .secretUpdateDenied)
             }
             let isChecked = update.cas != nil || !present.settings.combined(with: defaults).requiresCAS
-            guard isChecked else { throw Refusal(.secretCASRequired) }
+            guard isChecked || update.renewsSchedule else { throw Refusal(.secretCASRequired) }
             guard new.value != nil || update.imported != nil else { throw malformed }
         }
         guard update.cas ?? present.currentVersion == present.currentVersion else { throw Refusal(.secretCASMismatch) }

@@ -96,6 +96,28 @@ struct SecretEdit {
         try table.resourceTotals(of: nil).check(adding: growth, within: catalog.placementQuota)
     }
 
+    // MARK: - Schedules
+
+    /// Begins a period with the version that the command has just added.
+    mutating func beginPeriod<Table: KeyTable>(
+        by step: SecretCommand.ScheduleStep, with version: SecretVersion, in table: inout Table
+    ) throws(Refusal) {
+        let scheduleID = ResourceID(secretSchedule: path, of: tenant)
+        let plan: SecretSchedule.Plan
+        switch step {
+        case .start(let given):
+            plan = given
+        case .renew(let last):
+            guard let present = table.resource(scheduleID).flatMap({ SecretSchedule(body: $0.body) }) else {
+                throw overtaken
+            }
+            guard present.lastVersionID == last else { throw overtaken }
+            plan = present.plan
+        }
+        let schedule = SecretSchedule(plan, after: version, now: now, in: table.lifecycle())
+        puts.append(Resource(scheduleID, body: schedule.body))
+    }
+
     // MARK: - Destruction
 
     /// Nil removes the whole secret. It leaves a receipt unless there was nothing to destroy.
@@ -121,6 +143,7 @@ struct SecretEdit {
         puts.append(receipt)
         removeValues(of: destroyed)
         if numbers == nil { deletions.append(ResourceID(secretMetadata: path, of: tenant)) }
+        if numbers == nil { deletions.append(ResourceID(secretSchedule: path, of: tenant)) }
         secret = numbers == nil ? nil : changed
     }
 

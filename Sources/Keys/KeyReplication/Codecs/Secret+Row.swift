@@ -69,6 +69,12 @@ extension SecretCommand.Update {
         requiresSecret = row.requiresSecret
         rights = SecretCommand.Rights(rawValue: row.rights)
         guard rights.isSubset(of: .all) else { throw CodecError("a right on a secret is not known here") }
+        if !row.renewsAfter.isEmpty { schedule = .renew(after: try SecretID(stored: row.renewsAfter)) }
+        guard !row.schedulePlan.isEmpty else { return }
+        guard schedule == nil, let plan = SecretSchedule.Plan(bytes: [UInt8](row.schedulePlan)) else {
+            throw CodecError("the schedule of a secret cannot be read")
+        }
+        schedule = .start(plan)
     }
 
     fileprivate var proto: ProtoSecretUpdateRow {
@@ -84,6 +90,11 @@ extension SecretCommand.Update {
         if let imported { row.imported = imported.proto }
         row.requiresSecret = requiresSecret
         row.rights = rights.rawValue
+        switch schedule {
+        case .start(let plan)?: row.schedulePlan = Data(plan.bytes)
+        case .renew(let last)?: row.renewsAfter = Data(last.bytes)
+        case nil: break
+        }
         return row
     }
 }

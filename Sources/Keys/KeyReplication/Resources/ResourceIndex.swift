@@ -67,7 +67,7 @@ struct ResourceIndex: Sendable {
         return page
     }
 
-    var hasDeadlines: Bool { !expiring.isEmpty }
+    var hasDeadlines: Bool { !expiring.isEmpty || counts.count(of: .secretSchedule) > 0 }
 
     func due(now: Int64, elapsed: Int64, limit: Int) -> [ResourceID] {
         var due: [ResourceID] = []

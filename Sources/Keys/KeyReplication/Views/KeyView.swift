@@ -119,7 +119,7 @@ package final class KeyView: Sendable {
     // MARK: - Lifecycle
 
     package var lifecycle: LifecycleRecord { state.withLock { $0.lifecycle } }
-    /// Whether a version, a lease or a resource waits for a deadline, so that time must be counted.
+    /// Whether a version, a lease, a resource or a schedule waits for a deadline, so that time must be counted.
     package var hasDeadlines: Bool {
         state.withLock { state in
             !state.keys.summaries.deadlines.isEmpty || !state.keys.summaries.leases.isEmpty

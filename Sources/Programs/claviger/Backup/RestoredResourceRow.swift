@@ -9,6 +9,7 @@ struct RestoredResourceRow: Encodable, Hashable {
         "alias": ("alias", "aliases"), "description": ("key description", "key descriptions"),
         "key-policy": ("key policy", "key policies"), "mount": ("mount", "mounts"), "kv-secret": ("secret", "secrets"),
         "kv-config": ("set of mount defaults", "sets of mount defaults"),
+        "kv-rule": ("rule for secrets", "rules for secrets"),
         "cluster-records": ("set of cluster records", "sets of cluster records"),
         "object-id": ("object id", "object ids"), "key-certificate": ("certificate", "certificates"),
     ]

@@ -111,11 +111,11 @@ struct PartialResourceRestore: Sendable {
         return RestoredResource(kind: kind.name, path: id.path, isAdded: false, obstacle: obstacle)
     }
 
-    /// Values and metadata are reported as their secret, which is all that a rehearsal can name.
+    /// Values, metadata and schedules are reported as their secret, which is all that a rehearsal can name.
     private func secret(owning resource: Resource) -> ResourceID? {
         switch resource.id.kind {
         case .secretValue: SecretValueRow(body: resource.body).map { ResourceID(secret: $0.path, of: scope.tenant) }
-        case .secretMetadata: ResourceID(secret: resource.id.name, of: scope.tenant)
+        case .secretMetadata, .secretSchedule: ResourceID(secret: resource.id.name, of: scope.tenant)
         default: nil
         }
     }

@@ -169,7 +169,8 @@ import Testing
         let groups = { (action: Action) in ActionGroup.allCases.filter { $0.actions.contains(action) } }
         #expect(
             Action.decidedByPolicies.filter { groups($0).isEmpty } == [
-                .exportKey, .manageMounts, .createSecretId, .releaseKey, .publishKey, .subscribeKey,
+                .exportKey, .manageMounts, .createSecretId, .scheduleSecret, .manageSecretRules, .releaseKey,
+                .publishKey, .subscribeKey,
             ])
         #expect(groups(.destroyKey) == [.destroy] && groups(.scheduleDestruction) == [.destroy])
     }

@@ -40,7 +40,11 @@ struct SecretRightsTests {
         let older = [ActionGroup.use, .manage, .admin, .read, .destroy].flatMap(\.actions)
         let scopes = Set(older.map(\.scope))
         #expect(scopes.isDisjoint(with: [.secret, .tenant, .ownIdentity]))
-        #expect(ActionGroup.secrets.actions == Action.allCases.filter { $0.scope == .secret })
+        let members: [Action] = [
+            .readSecret, .createSecret, .updateSecret, .deleteSecret, .destroySecret, .describeSecret, .listSecrets,
+            .configureSecret,
+        ]
+        #expect(ActionGroup.secrets.actions == members)
     }
 
     @Test(arguments: ["login", "useToken"]) func `a policy cannot name what no policy decides`(word: String) {

@@ -185,6 +185,8 @@ struct ResourceKindTests {
             "22 kv-metadata level 5 traits 14",
             "23 kv-config level 5 traits 14",
             "24 kv-receipt level 5 traits 42",
+            "47 kv-rule level 5 traits 14",
+            "48 kv-schedule level 5 traits 14",
             "30 cluster-records level 5 traits 270",
             "37 object-id level 5 traits 270",
             "38 key-certificate level 5 traits 270",
