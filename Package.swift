@@ -202,8 +202,8 @@ let package = Package(
         .target(
             name: "SecretOperations",
             dependencies: [
-                "Audit", "Bytes", "Compliance", "KeyCrypto", "KeyModel", "KeyReplication", "MountOperations",
-                "ServiceCore", "Sovereignty", "StrictJSON",
+                "Audit", "Bytes", "Cluster", "Compliance", "KeyCrypto", "KeyModel", "KeyReplication", "MountOperations",
+                "Raft", "ServiceCore", "Sovereignty", "StrictJSON",
             ]),
         .target(
             name: "TransitOperations",

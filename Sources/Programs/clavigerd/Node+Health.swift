@@ -176,6 +176,9 @@ extension Node {
         if isConfirmed == true, record.restoreRefusal == nil {
             facts.backups = BackupFacts(runtime.view, generation: record.generation)
             facts.heldDestructions = runtime.view.keysWithHeldDestruction
+            if runtime.view.resourceCount(of: .secretSchedule) > 0 {
+                facts.overdueSchedules = runtime.view.overdueScheduleCount(now: Self.wallClock())
+            }
             facts.partners = PartnerFacts.all(
                 in: runtime.view, rule: record.placement, revocations: core.access.revocations, now: Self.wallClock())
         }

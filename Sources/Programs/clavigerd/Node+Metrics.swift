@@ -110,6 +110,12 @@ extension Node {
             $0.view.versionsPendingDestruction
         }
         observe(MetricName.approvalsPending, "Requests that wait for approvers.") { approvals.pendingApprovals(at: $0) }
+        observe(MetricName.secretSchedules, "Secrets that get generated versions on a schedule.") {
+            $0.view.resourceCount(of: .secretSchedule)
+        }
+        observe(MetricName.overdueSchedules, "Schedules whose next version is half an hour late.") {
+            $0.view.overdueScheduleCount(now: Self.wallClock())
+        }
         metrics.observe(MetricName.throttled, help: "Uses of keys that a rate limit refused.", isCounter: true) {
             placements.all.flatMap { runtime in
                 RateLimit.Scope.allCases.map {

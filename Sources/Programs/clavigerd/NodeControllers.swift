@@ -6,6 +6,7 @@ import KeyOperations
 import Logging
 import LoginOperations
 import Peering
+import SecretOperations
 import ServiceCore
 import Storage
 import Synchronization
@@ -20,6 +21,7 @@ struct NodeControllers: Sendable {
     let rotations: RotationController
     let lifecycle: LifecycleController
     let tokens: TokenSweeper
+    let schedules: SecretScheduler
     let hints: LeaderHints
     /// Runs apart from the others: a node needs it to join.
     let addresses: AddressBook
@@ -42,6 +44,7 @@ struct NodeControllers: Sendable {
         tokens = TokenSweeper(
             core: core, trustDomain: settings.topology.trustDomain,
             observe: Self.reporter("token sweeper", to: logger, core.failures))
+        schedules = SecretScheduler(core: core, observe: Self.reporter("secret scheduler", to: logger, core.failures))
         placements = PlacementController(core: core) { placement in
             logger.notice("replica and epoch keys wiped", metadata: [LogKey.placement: "\(placement)"])
         } observe: { problem in
@@ -106,6 +109,7 @@ struct NodeControllers: Sendable {
             group.addTask { await rotations.run() }
             group.addTask { await lifecycle.run() }
             group.addTask { await tokens.run() }
+            group.addTask { await schedules.run() }
             group.addTask { await hints.run() }
             group.addTask { await core.recorder.recordRepeats() }
             group.addTask { await changes.run(on: core.cluster) }

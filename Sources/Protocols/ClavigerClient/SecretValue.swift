@@ -52,6 +52,8 @@ public struct SecretHistory: Hashable, Sendable {
     public let casRequired: Bool
     public let deleteVersionAfter: Duration?
     public let metadata: [String: String]
+    /// Nil unless the secret gets generated versions by itself.
+    public let schedule: SecretScheduleInfo?
 
     init(_ secret: Claviger_V1_Secret) {
         name = secret.name
@@ -63,6 +65,7 @@ public struct SecretHistory: Hashable, Sendable {
         let delay = secret.settings.deleteVersionAfter
         deleteVersionAfter = delay == 0 ? nil : .milliseconds(delay)
         metadata = secret.customMetadata.pairs
+        schedule = secret.hasSchedule ? SecretScheduleInfo(secret.schedule) : nil
     }
 }
 

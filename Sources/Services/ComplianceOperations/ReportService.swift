@@ -90,6 +90,8 @@ package final class ReportService: Sendable {
                     source.usage = image.usage
                     let resources = image.resources
                     source.secrets = resources.compactMap { [now = source.now] in ReportedSecret($0, at: now) }
+                    source.schedules = resources.compactMap { ReportedSchedule($0) }
+                    source.secretRules = resources.compactMap { ReportedSecretRule($0) }
                     source.partners = Partner.all(among: resources)
                     source.subscriptions = image.subscriptions
                     if kind == .access { try source.addAccess(among: resources, kinds: self.core.resourceCatalog) }
@@ -256,6 +258,8 @@ extension ReportSource {
         }
         credentials = credentials.filter { showsAll($0.tenant) }
         secrets = secrets.filter { showsAll($0.tenant) }
+        schedules = schedules.filter { showsAll($0.tenant) }
+        secretRules = secretRules.filter { showsAll($0.tenant) }
         loginRoles = loginRoles.filter { showsAll($0.tenant) }
         tokens = tokens.filter { showsAll($0.tenant) }
         bindings = bindings.filter { showsAll($0.binding.tenant) }

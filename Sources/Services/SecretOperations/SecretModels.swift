@@ -18,6 +18,25 @@ extension SecretDestruction: ResourceModel {
     package static var kindName: String { "kv-receipt" }
 }
 
+extension SecretRule: ResourceModel {
+    package static var kindName: String { "kv-rule" }
+}
+
+extension SecretSchedule: ResourceModel {
+    package static var kindName: String { "kv-schedule" }
+}
+
+/// A schedule with the name of its secret.
+package struct ScheduledSecret: Sendable {
+    package let name: SecretName
+    package let schedule: SecretSchedule
+    /// The placement's counted time when the schedule was read.
+    let elapsed: Int64
+
+    /// Whether the next version should long be there. `now` is in milliseconds since 1970.
+    package func isOverdue(at now: Int64) -> Bool { schedule.isOverdue(now: now, elapsed: elapsed) }
+}
+
 /// All of a secret but its values.
 package struct SecretDescription: Sendable {
     package let name: SecretName
@@ -26,12 +45,16 @@ package struct SecretDescription: Sendable {
     package let generation: UInt64
     /// The bytes of the encrypted values.
     package let storedBytes: Int
+    package let scheduled: ScheduledSecret?
 
     init(_ stored: StoredResource<Secret>, named name: SecretName, in view: KeyView) throws(KMSError) {
         self.name = name
         secret = stored.value
         metadata = try view.metadata(of: name)
         generation = stored.generation
+        scheduled = view.schedule(ofSecret: name.path, of: name.tenant).map {
+            ScheduledSecret(name: name, schedule: $0, elapsed: view.lifecycle.elapsed)
+        }
         storedBytes = stored.value.versions.reduce(0) { sum, version in
             sum + Int(view.resource(ResourceID(secretValue: version.id, of: name.tenant))?.storedBody?.size ?? 0)
         }

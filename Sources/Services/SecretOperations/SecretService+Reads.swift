@@ -71,7 +71,8 @@ extension SecretService {
         throw KMSError.abandoned
     }
 
-    private func open(_ version: SecretVersion, of name: SecretName, at runtime: PlacementRuntime)
+    /// Throws also if a write has removed the value since the version was read.
+    func open(_ version: SecretVersion, of name: SecretName, at runtime: PlacementRuntime)
         async throws(KMSError) -> [UInt8]
     {
         let table = ResourceTable(of: runtime, at: core)

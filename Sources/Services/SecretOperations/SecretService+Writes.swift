@@ -122,7 +122,7 @@ extension SecretService {
 
     /// Whether a write creates or updates is known only where it is applied, so the command carries both decisions. A
     /// caller with only the other right goes on too, because this replica may lag, or the call may be a retry.
-    private func admitWrite(to name: SecretName, call: inout Call) async throws(KMSError) -> (
+    func admitWrite(to name: SecretName, call: inout Call) async throws(KMSError) -> (
         PlacementRuntime, SecretCommand.Rights
     ) {
         let runtime = try await enter(name.target, of: name, exposing: .plaintext, call: &call)
@@ -161,7 +161,7 @@ extension SecretService {
         return (current.version, value)
     }
 
-    private static func reading(
+    static func reading(
         after written: Written<CommandOutcome>, of name: SecretName, at runtime: PlacementRuntime
     ) throws(KMSError) -> Written<SecretReading> {
         guard let version = written.value.secretVersion else {
@@ -175,5 +175,5 @@ extension SecretService {
         do { try update.validate() } catch { throw KMSError(error) }
     }
 
-    private static func text(of cas: UInt64?) -> String { cas.map { "over \($0)" } ?? "" }
+    static func text(of cas: UInt64?) -> String { cas.map { "over \($0)" } ?? "" }
 }

@@ -15,6 +15,11 @@ struct SecretWriter {
     private let hasCallersKey: Bool
     /// Set where the change is part of the removal of this mount.
     var removedMount: Mount?
+    /// Set for a command that the state machine accepts only once by itself. Thousands of idempotency records for such
+    /// commands would push those of callers out.
+    var isRepeatable = false
+    /// What the decision of the present attempt rests on, besides the mount.
+    var conditions: [SecretCommand.Condition] = []
     /// The value whose parts are in the store, or on their way there, and that is no version yet.
     private var uploaded: SealedValue?
 
@@ -69,6 +74,7 @@ struct SecretWriter {
         call: inout Call, _ decide: (inout SecretWriter, inout Call) async throws -> SecretCommand.Change?
     ) async throws -> Written<CommandOutcome> {
         var transaction = ResourceTransaction(table)
+        conditions = []
         let mount: Mount?
         let change: SecretCommand.Change?
         do {
@@ -85,8 +91,10 @@ struct SecretWriter {
         }
         guard let mount else { throw KMSError.noMount(holding: name) }
         guard let change else { return Written(.accepted, token: runtime.appliedToken) }
-        let command = SecretCommand(change, at: name.path, in: mount.path, of: name.tenant, if: transaction.conditions)
-        let written = try await core.proposer.propose(.secret(command), idempotency: idempotency, call: &call)
+        let required = transaction.conditions + conditions
+        let command = SecretCommand(change, at: name.path, in: mount.path, of: name.tenant, if: required)
+        let written = try await core.proposer.propose(
+            .secret(command), idempotency: isRepeatable ? nil : idempotency, call: &call)
         if let version = written.value.secretVersion { call.record.keyVersion = UInt32(clamping: version.number) }
         return written
     }

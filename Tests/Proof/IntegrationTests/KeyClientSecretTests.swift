@@ -14,6 +14,10 @@ struct KeyClientSecretTests {
     private static let policy = """
         statements:
           - {id: secrets, effect: allow, principals: ["spiffe://claviger.local/operator/admin"], actions: [secrets]}
+          - id: generating
+            effect: allow
+            principals: ["spiffe://claviger.local/operator/admin"]
+            actions: [scheduleSecret, manageSecretRules]
 
         """
 
@@ -33,8 +37,24 @@ struct KeyClientSecretTests {
             #expect(try patched.decode(as: [String: String].self) == ["password": "canary-3"])
             #expect(patched.metadata == ["owner": "shop"] && !String(reflecting: patched).contains("canary"))
             try await checkDeletions(keys)
+            try await checkGeneration(keys)
             await keys.close()
         }
+    }
+
+    private func checkGeneration(_ keys: KeyClient) async throws {
+        let rule = try await keys.putSecretRule("pin", length: 6, alphabet: "9876543210", in: "eu/acme")
+        try await keys.generateSecret(Self.name, rule: "pin", field: "pin", every: .seconds(3600))
+        let fields = try await keys.secret(Self.name).decode(as: [String: String].self)
+        let pin = try #require(fields["pin"])
+        #expect(pin.count == 6 && UInt32(pin) != nil)
+        try await keys.removeSecretRule("pin", in: "eu/acme")
+        #expect(try await keys.secretRules(in: "eu/acme").map(\.name) == ["default", "hex"])
+        let schedule = try #require(try await keys.secretHistory(Self.name).schedule)
+        #expect(schedule.rule == rule && schedule.period == .seconds(3600))
+        #expect(try await keys.secretSchedules(in: "eu") == [schedule])
+        try await keys.stopSecretSchedule(Self.name)
+        #expect(try await keys.secretSchedules(in: "eu") == [])
     }
 
     private func checkDeletions(_ keys: KeyClient) async throws {

@@ -21,6 +21,13 @@ import Verification
         return complaints(at: now) { $0.placements[0].backups = backups }
     }
 
+    @Test func `an overdue schedule is a warning`() {
+        let punctual = complaints { $0.placements[0].overdueSchedules = 0 }
+        let late = complaints { $0.placements[0].overdueSchedules = 2 }
+        #expect(punctual == [])
+        #expect(late == ["warning schedule"])
+    }
+
     @Test("No backups configured is a note, and custodians without a backup are more") func missingBackups() {
         #expect(backups { _ in } == [])
         #expect(backups { $0 = BackupFacts() } == ["note backup"])

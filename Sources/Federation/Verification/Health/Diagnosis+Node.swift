@@ -19,6 +19,7 @@ extension Diagnosis {
             examineRestore(of: placement)
             if let backups = placement.backups { examine(backups, of: placement.name, now: now) }
             if let held = placement.heldDestructions { examine(heldDestructions: held, of: placement.name) }
+            if let overdue = placement.overdueSchedules { examine(overdueSchedules: overdue, of: placement.name) }
             for partner in placement.partners { examine(partner, of: placement.name, now: now) }
         }
         if let problem = node.certificateProblem {
@@ -136,6 +137,14 @@ extension Diagnosis {
             "records of Kubernetes clusters hold back the scheduled destruction of \(keys)",
             advice: "run 'claviger kubernetes list', and 'claviger key cancel-destroy' for the versions that it names: "
                 + "an API server that restarts cannot read their data", placement: name)
+    }
+
+    private mutating func examine(overdueSchedules count: Int, of name: String) {
+        let secrets = count == 0 ? "no secret" : count == 1 ? "1 secret" : "\(count) secrets"
+        add(
+            count == 0 ? .ok : .warning, .schedule, name, "the next generated version is overdue for \(secrets)",
+            advice: "run 'claviger secret schedule list \(name)'; 'claviger secret generate' with --every makes the "
+                + "version now, or says why that fails", placement: name)
     }
 
     private mutating func examineRestore(of placement: NodeFacts.Placement) {

@@ -75,6 +75,8 @@ package struct NodeFacts: Sendable {
         /// How many keys have a scheduled destruction that the record of a Kubernetes cluster holds back. Nil without
         /// records.
         package var heldDestructions: Int?
+        /// How many schedules of secrets are overdue. Nil without schedules, and while the rows are not confirmed.
+        package var overdueSchedules: Int?
         /// Also those that were removed while keys still concern them. Empty while the rows are not confirmed.
         package var partners: [PartnerFacts] = []
 

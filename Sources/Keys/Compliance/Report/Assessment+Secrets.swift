@@ -15,6 +15,36 @@ extension Assessment {
         }
     }
 
+    var secretSchedules: Report.Table {
+        Report.Table(
+            "secretSchedules", ["secret", "rule", "bits", "period", "lastVersion", "due", "overdue"],
+            note: "These secrets get generated versions by themselves, by the rule as it was when the schedule began.",
+            of: source.schedules.filter { isReported($0.tenant) }
+        ) { reported in
+            let schedule = reported.schedule
+            let name = "\(state.rule.name)/\(reported.tenant)/\(reported.path)"
+            let isOverdue = schedule.isOverdue(now: now, elapsed: state.lifecycle.elapsed)
+            return [
+                .text(name), .text(schedule.plan.ruleName), .count(schedule.plan.rule.bits),
+                .seconds(schedule.plan.period.magnitude), .number(schedule.lastVersion), .date(schedule.dueAt),
+                .flag(isOverdue),
+            ]
+        }
+    }
+
+    var secretRules: Report.Table {
+        Report.Table(
+            "secretRules", ["tenant", "rule", "length", "characters", "bits"],
+            note: "The rules that tenants have stored for generated secrets. The bits are the entropy of a value.",
+            of: source.secretRules.filter { isReported($0.tenant) }
+        ) {
+            [
+                .text($0.tenant.rawValue), .text($0.name), .count($0.rule.length), .count($0.rule.alphabet.count),
+                .count($0.rule.bits),
+            ]
+        }
+    }
+
     var secretRights: Report.Table {
         let relevant = namedStatements.filter { $0.statement.actions.contains { $0.actions.contains(.readSecret) } }
         return Report.Table(

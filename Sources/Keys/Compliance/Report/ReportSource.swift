@@ -38,6 +38,8 @@ package struct ReportSource: Sendable {
     package var credentials: [ReportedCredential] = []
     /// By tenant and path.
     package var secrets: [ReportedSecret] = []
+    package var schedules: [ReportedSchedule] = []
+    package var secretRules: [ReportedSecretRule] = []
     package var loginRoles: [ReportedLoginRole] = []
     package var tokens: [ReportedTokens] = []
     package var bindings: [ReportedBinding] = []

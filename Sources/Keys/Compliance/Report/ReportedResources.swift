@@ -31,6 +31,40 @@ package struct ReportedSecret: Sendable {
     }
 }
 
+/// The schedule of a generated secret, as the keys report shows it.
+package struct ReportedSchedule: Sendable {
+    package let tenant: TenantName
+    let path: String
+    let schedule: SecretSchedule
+
+    /// Nil for a resource of another kind.
+    package init?(_ resource: Resource) {
+        guard resource.id.kind == .secretSchedule, let tenant = resource.id.tenant,
+            let schedule = SecretSchedule(body: resource.body)
+        else { return nil }
+        self.tenant = tenant
+        path = resource.id.name
+        self.schedule = schedule
+    }
+}
+
+/// A tenant's rule for generated secrets, as the keys report shows it.
+package struct ReportedSecretRule: Sendable {
+    package let tenant: TenantName
+    let name: String
+    let rule: SecretRule
+
+    /// Nil for a resource of another kind.
+    package init?(_ resource: Resource) {
+        guard resource.id.kind == .secretRule, let tenant = resource.id.tenant,
+            let rule = SecretRule(body: resource.body)
+        else { return nil }
+        self.tenant = tenant
+        name = resource.id.name
+        self.rule = rule
+    }
+}
+
 /// A role of a login method, as the access report shows it.
 package struct ReportedLoginRole: Sendable {
     package let tenant: TenantName

@@ -16,7 +16,7 @@ struct SecretsCommand: ParsableCommand {
             """,
         subcommands: [
             Put.self, Get.self, List.self, History.self, Rollback.self, Configure.self, Delete.self, Undelete.self,
-            Destroy.self, Receipt.self,
+            Destroy.self, Receipt.self, Generate.self, Schedule.self, Rule.self,
         ])
 
     /// The secret that a command is about.

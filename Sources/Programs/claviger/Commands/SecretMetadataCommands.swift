@@ -15,6 +15,7 @@ extension SecretsCommand {
             let entries = found.customMetadata.entries
             let row = SecretHistoryRow(found)
             var parts = ["secret                \(row.name)\n\(row.settings.text)"]
+            if let schedule = row.schedule { parts[0] += "\n\(schedule.text)" }
             if !entries.isEmpty {
                 parts.append(Output.table(["metadata", "value"], entries.map { [$0.name, $0.value] }))
             }

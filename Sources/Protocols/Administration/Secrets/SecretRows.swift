@@ -52,6 +52,7 @@ package struct SecretHistoryRow: Encodable {
     package let settings: SecretSettingsRow
     let metadata: [String: String]
     package let versions: [SecretVersionRow]
+    @Nullable package var schedule: SecretScheduleRow?
 
     package init(_ secret: Claviger_V1_Secret) {
         name = secret.name
@@ -61,5 +62,6 @@ package struct SecretHistoryRow: Encodable {
         versions = secret.versions.map { SecretVersionRow($0, of: secret.name) }
         created = Timestamp.text(secret.createdNanos / 1_000_000)
         updated = Timestamp.text(secret.updatedNanos / 1_000_000)
+        schedule = secret.hasSchedule ? SecretScheduleRow(secret.schedule) : nil
     }
 }

@@ -15,6 +15,12 @@ package enum SecretMethod: String, CaseIterable, Sendable {
     case setSecretDefaults = "SetSecretDefaults"
     case listSecretReceipts = "ListSecretReceipts"
     case signSecretReceipt = "SignSecretReceipt"
+    case generateSecret = "GenerateSecret"
+    case listSecretSchedules = "ListSecretSchedules"
+    case stopSecretSchedule = "StopSecretSchedule"
+    case putSecretRule = "PutSecretRule"
+    case listSecretRules = "ListSecretRules"
+    case removeSecretRule = "RemoveSecretRule"
 
     /// The largest request of the methods that carry a value, which has room for the value's metadata too.
     package static let largestRequestBytes = (1 << 20) + (128 << 10)
@@ -181,7 +187,7 @@ extension FailoverClient {
         return Array(reply.document)
     }
 
-    private func write(
+    func write(
         _ method: SecretMethod, _ request: some Message, about name: String, mayBeLarge: Bool = false,
         timeout: TimeAmount? = nil
     ) async throws(ClientError) {
@@ -190,7 +196,7 @@ extension FailoverClient {
         writtenSecrets.note(reply.consistencyToken, for: name)
     }
 
-    private func send<Request: Message, Response: Message>(
+    func send<Request: Message, Response: Message>(
         _ method: SecretMethod, _ request: Request, about name: String, mayBeLarge: Bool = false,
         timeout: TimeAmount? = nil
     ) async throws(ClientError) -> Response {
@@ -200,7 +206,8 @@ extension FailoverClient {
                 "a secret's name must have the form placement/tenant/mount/path, such as eu/acme/secret/shop/db")
         }
         let writes: [SecretMethod] = [
-            .putSecret, .changeSecretVersions, .configureSecret, .importSecret, .setSecretDefaults,
+            .putSecret, .changeSecretVersions, .configureSecret, .importSecret, .setSecretDefaults, .generateSecret,
+            .stopSecretSchedule, .putSecretRule, .removeSecretRule,
         ]
         let isWrite = writes.contains(method)
         return try await send(

@@ -7,7 +7,7 @@ enum PlaintextCalls {
     /// The paths of their methods. A client sends them to no other holder.
     static let methods: Set<String> = {
         let ciphers = [KeyMethod.encrypt, KeyMethod.decrypt, KeyMethod.encryptBatch, KeyMethod.decryptBatch]
-        let secrets: [SecretMethod] = [.putSecret, .getSecret, .importSecret]
+        let secrets: [SecretMethod] = [.putSecret, .getSecret, .importSecret, .generateSecret]
         let others = [TransitMethod.importTransitKey.path]
         return Set(ciphers + CryptoMethod.allCases.map(\.path) + secrets.map(\.path) + others)
     }()

@@ -41,6 +41,11 @@ enum SecretRoutes {
         Route("secrets/history", fields: ["secret"]) { call in
             SecretHistoryRow(try await call.client.describeSecret(call.text("secret")))
         },
+        Route("secrets/stop-schedule", fields: ["secret"]) { call in
+            let name = try call.text("secret")
+            try await call.client.stopSecretSchedule(name)
+            return ["name": name]
+        },
         Route("secrets/read", fields: ["secret", "version"]) { call in
             let name = try call.text("secret")
             let answer = try await call.client.getSecret(name, version: call.number("version", in: 1...UInt64.max) ?? 0)

@@ -16,12 +16,12 @@ package struct SecretHandler: NativeHandler {
         SecretMethod.putSecret.path: SecretMethod.largestRequestBytes,
         SecretMethod.importSecret.path: SecretMethod.largestRequestBytes,
     ]
-    private static let maximumPageSize = 1000
+    static let maximumPageSize = 1000
 
     package let methods = SecretMethod.allCases.map(\.path)
-    private let service: SecretService
+    let service: SecretService
     private let signer: SecretReceiptSigner
-    private let wallClock: @Sendable () -> Int64
+    let wallClock: @Sendable () -> Int64
 
     /// `wallClock` gives milliseconds since 1970.
     package init(service: SecretService, signer: SecretReceiptSigner, wallClock: @escaping @Sendable () -> Int64) {
@@ -44,6 +44,12 @@ package struct SecretHandler: NativeHandler {
         case .setSecretDefaults: return try Self.reply(await setDefaults(decode(call), in: context))
         case .listSecretReceipts: return try encode(await receipts(decode(call), in: context))
         case .signSecretReceipt: return try encode(await signReceipt(decode(call), in: context))
+        case .generateSecret: return try encode(await generate(decode(call), in: context))
+        case .listSecretSchedules: return try encode(await listSchedules(decode(call), in: context))
+        case .stopSecretSchedule: return try Self.reply(await stopSchedule(decode(call), in: context))
+        case .putSecretRule: return try encode(await putRule(decode(call), in: context))
+        case .listSecretRules: return try encode(await listRules(decode(call), in: context))
+        case .removeSecretRule: return try Self.reply(await removeRule(decode(call), in: context))
         }
     }
 

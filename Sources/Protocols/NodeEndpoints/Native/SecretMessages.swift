@@ -34,6 +34,35 @@ extension SecretDescription {
         row.settings = secret.settings.message
         row.customMetadata = metadata.message
         row.origin = Data(secret.origin)
+        if let scheduled { row.schedule = scheduled.message(at: now) }
+        return row
+    }
+}
+
+extension SecretRule {
+    func message(named name: String) -> Claviger_V1_SecretRule {
+        var row = Claviger_V1_SecretRule()
+        row.name = name
+        row.length = UInt32(clamping: length)
+        row.alphabet = alphabet
+        row.bits = UInt32(clamping: bits)
+        row.builtIn = Self.findBuiltIn(named: name) != nil
+        return row
+    }
+}
+
+extension ScheduledSecret {
+    /// `now` is in milliseconds since 1970.
+    func message(at now: Int64) -> Claviger_V1_SecretSchedule {
+        var row = Claviger_V1_SecretSchedule()
+        row.name = name.description
+        row.rule = schedule.plan.rule.message(named: schedule.plan.ruleName)
+        row.field = schedule.plan.field
+        row.period = schedule.plan.period
+        row.lastVersion = schedule.lastVersion
+        row.lastGenerated = schedule.lastAt
+        row.due = schedule.dueAt
+        row.overdue = isOverdue(at: now)
         return row
     }
 }

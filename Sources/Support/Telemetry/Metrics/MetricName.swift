@@ -40,6 +40,10 @@ package enum MetricName {
     package static let pendingDestruction = "claviger_versions_pending_destruction"
     /// Requests that wait for approvers.
     package static let approvalsPending = "claviger_approvals_pending"
+    /// Secrets that get generated versions by themselves.
+    package static let secretSchedules = "claviger_secret_schedules"
+    /// Those of them whose next version should long be there.
+    package static let overdueSchedules = "claviger_secret_schedules_overdue"
 
     /// The node number of the group's leader, or 0 if there is none.
     package static let groupLeader = "claviger_group_leader"

@@ -1,3 +1,4 @@
+import Bytes
 import InMemoryTables
 import KeyModel
 import KeyReplication
@@ -8,7 +9,7 @@ import StrictJSON
 
 /// The names, commands and rows of secrets and their mounts.
 enum SecretDecoders {
-    static let all = [name, versions, patch, command] + rows
+    static let all = [name, scope, versions, patch, command] + rows
 
     private static let name = FuzzedDecoder(
         "secret-name", from: "a caller", shape: .text, isCanonical: true,
@@ -17,6 +18,10 @@ enum SecretDecoders {
             guard let text = String(validating: input, as: UTF8.self) else { return nil }
             return Array(try SecretName(parsing: text).description.utf8)
         }, encode: { $0 })
+
+    private static let scope = FuzzedDecoder(
+        "secret-scope", from: "a caller", shape: .text, seeds: { VaultDecoders.seeds("eu/acme/secret/shop") },
+        examine: { input in (try? SecretScope(parsing: VaultDecoders.text(input))) == nil ? .refused : .accepted })
 
     private static let versions = FuzzedDecoder(
         "secret-versions", from: "an audit record", shape: .text, isCanonical: true,
@@ -98,6 +103,17 @@ enum SecretDecoders {
 
     // MARK: Rows
 
+    private static func scheduleBody() throws -> [UInt8] {
+        let rule = try SecretRule(length: 8, alphabet: "0123456789")
+        let plan = try SecretSchedule.Plan(ruleName: "pin", rule: rule, field: "pin", period: 60_000).bytes
+        var body: [UInt8] = [1]
+        body.append(bigEndian: UInt16(plan.count))
+        body += plan
+        // The last version's number, the halves of its id, its date, and the counted time at the period's end.
+        for number: UInt64 in [3, 2, 1, 2000, 660_000] { body.append(bigEndian: number) }
+        return body
+    }
+
     private static let rows: [FuzzedDecoder] = [
         .body("secret-row", seeds: { try bodies(of: .secret) }, rewriting: { Secret(body: $0)?.body }),
         .body(
@@ -109,6 +125,10 @@ enum SecretDecoders {
             "secret-receipt-row", seeds: { try bodies(of: .secretReceipt) },
             rewriting: { SecretDestruction(body: $0)?.body }),
         .body("secret-defaults-row", seeds: { [SecretSettings().body] }, rewriting: { SecretSettings(body: $0)?.body }),
+        .body(
+            "secret-rule-row", seeds: { SecretRule.builtIn.map(\.rule.body) }, rewriting: { SecretRule(body: $0)?.body }
+        ),
+        .body("secret-schedule-row", seeds: { [try scheduleBody()] }, rewriting: { SecretSchedule(body: $0)?.body }),
         .body(
             "mount-row", isCanonical: false,
             seeds: {

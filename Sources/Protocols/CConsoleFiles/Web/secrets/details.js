@@ -1,15 +1,26 @@
 /** The page of one secret. A value is in the page only between a click that asks for it and the next that hides it. */
 
 import { call } from "../lib/api.js";
+import { confirmChange } from "../lib/change.js";
 import { fill, h, visible } from "../lib/dom.js";
 import { count } from "../lib/format.js";
-import { url } from "../lib/router.js";
+import { refresh, url } from "../lib/router.js";
 import { pagedTable, pagesOf, table } from "../lib/table.js";
-import { badge, button, card, emptyState, facts, load, pageHeader } from "../lib/ui.js";
+import { badge, button, card, emptyState, facts, load, pageHeader, toast } from "../lib/ui.js";
 import { absent, chips, copyButton, moment, unlessDenied } from "../lib/values.js";
 import { folderTrail } from "./trail.js";
 
 /** @typedef {{version: number, state: string, created: string | null, deletion: string | null, imported: boolean}} Version */
+/**
+ * @typedef {object} Schedule
+ * @property {string} field
+ * @property {{name: string, length: number, bits: number}} rule
+ * @property {string} every
+ * @property {number} lastVersion
+ * @property {string | null} lastGenerated
+ * @property {string | null} due
+ * @property {boolean} overdue
+ */
 /**
  * @typedef {object} History
  * @property {number} currentVersion
@@ -18,6 +29,7 @@ import { folderTrail } from "./trail.js";
  * @property {{maxVersions: number, casRequired: boolean, deleteVersionAfter: string | null}} settings
  * @property {Record<string, string>} metadata
  * @property {Version[]} versions
+ * @property {Schedule | null} schedule
  */
 /** @typedef {{name: string, text: string, isString: boolean}} Field */
 /** @typedef {{version: number, fields: Field[]}} Value */
@@ -46,6 +58,7 @@ export function showSecret({ root, signal }, name) {
     }
     return [
       value.element,
+      history.schedule && scheduleCard(name, history.schedule),
       h(
         "div",
         { class: "columns" },
@@ -89,6 +102,42 @@ function valueCard(secret, signal) {
   addEventListener("pagehide", hide, { signal });
   signal.addEventListener("abort", hide);
   return { element: card({ title: "Value", actions: toggle }, content), show };
+}
+
+/**
+ * @param {string} secret
+ * @param {Schedule} schedule
+ */
+function scheduleCard(secret, { field, rule, every, lastVersion, lastGenerated, due, overdue }) {
+  return card(
+    { title: "Schedule", actions: button("Stop the schedule", () => stopSchedule(secret)) },
+    facts([
+      ["Generated field", field],
+      ["Rule", `${rule.name}: ${count(rule.length)} characters, ${count(rule.bits)} bits`],
+      ["Every", every],
+      ["Last generated", [`Version ${lastVersion}, `, moment(lastGenerated)]],
+      ["Next version", [moment(due), overdue && [" ", badge("warning", "overdue")]]],
+    ]),
+  );
+}
+
+/** @param {string} secret */
+async function stopSchedule(secret) {
+  const address = location.href;
+  let wasTried = false;
+  const stopped = await confirmChange({
+    title: `Stop the schedule of ${secret}?`,
+    body: h("p", {}, "The secret keeps its versions, and gets no new ones by itself."),
+    action: "Stop",
+    command: () => ["secret", "schedule", "stop", secret],
+    run: () => {
+      wasTried = true;
+      return call("secrets/stop-schedule", { secret });
+    },
+  });
+  if (stopped) toast(`Stopped the schedule of ${secret}.`);
+  // An attempt that failed may have been made all the same.
+  if (wasTried && location.href === address) refresh();
 }
 
 /**
