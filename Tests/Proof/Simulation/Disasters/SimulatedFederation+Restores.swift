@@ -180,7 +180,7 @@ extension SimulatedFederation {
             key.name.key.hasPrefix("d") || key.object != nil
                 ? RepeatedChange.changeVersion(key.id, .first, .destroyed, at: 1) : .disableKey(key.id)
         }
-        let changes = changesOfKeys + deletions + secretDestructions(toRedoIn: view)
+        let changes = changesOfKeys + deletions + secretDestructions(toRedoIn: view) + scheduleStops(toRedoIn: view)
         take(.redo(changes, attempt: attempt), for: job, at: node) { [unowned self] _ in
             let restoration = view.placement?.restoration
             if restoration?.attempt == attempt, restoration?.stage == .redoing {

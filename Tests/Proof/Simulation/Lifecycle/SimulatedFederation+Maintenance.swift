@@ -13,6 +13,7 @@ final class SimulatedHolder {
     /// Nil in runs without audit records.
     let auditor: SimulatedAuditor?
     var timer = DeadlineTimer()
+    var schedules = ScheduleTimer()
     /// Small batches, so that faults come between the keys of a tenant.
     var planner = RewrapPlanner(batchBytes: 300)
     /// The epoch steps of the pass under way.
@@ -40,6 +41,7 @@ extension SimulatedFederation {
             for holder in node.holders where holder.exists {
                 if holder.tried.isEmpty { takeEpochStep(at: holder) }
                 if !holder.isMaintainingKeys { maintainKeys(at: holder) }
+                maintainSchedules(at: holder)
             }
         }
     }

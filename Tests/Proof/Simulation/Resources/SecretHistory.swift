@@ -19,7 +19,19 @@ struct SecretHistory {
         var current: UInt64 { versions.last?.number ?? 0 }
     }
 
+    struct Schedule: Equatable {
+        let period: Int64
+        /// The version with which the present period began.
+        let last: SecretID
+    }
+
     var known: [ResourceID: Known] = [:]
+    /// By the id of the secret.
+    var schedules: [ResourceID: Schedule] = [:]
+    /// The true time at which a node drew each version that begins a period, in any history.
+    var drawnAt: [SecretID: UInt64] = [:]
+    /// The versions whose periods a restore or a recovery has interrupted.
+    var restoredPeriods: Set<SecretID> = []
     /// The last epoch of each receipt that entries have left, in their order.
     var receiptEpochs: [EpochNumber] = []
     /// The payloads whose outcome an idempotency record has.
@@ -29,6 +41,8 @@ struct SecretHistory {
     mutating func restart(from view: KeyView) {
         known = view.secrets { $0.dataKey?.inner }
         receiptEpochs = view.secretReceiptEpochs
+        schedules = view.schedulesBySecret
+        restoredPeriods.formUnion(schedules.values.map(\.last))
     }
 }
 
@@ -62,7 +76,7 @@ extension SecretHistory.Known {
 
 extension ResourceID {
     /// Whether commands of secrets write the resource.
-    var isOfSecret: Bool { [.secret, .secretValue, .secretMetadata, .secretReceipt].contains(kind) }
+    var isOfSecret: Bool { [.secret, .secretValue, .secretMetadata, .secretReceipt, .secretSchedule].contains(kind) }
 }
 
 extension Resource {
@@ -90,6 +104,16 @@ extension KeyView {
             secrets[row.id] = .init(id: secret.id, limit: secret.settings.maximumVersions, versions: versions)
         }
         return secrets
+    }
+
+    var schedulesBySecret: [ResourceID: SecretHistory.Schedule] {
+        var schedules: [ResourceID: SecretHistory.Schedule] = [:]
+        for row in scheduleRows() {
+            guard let schedule = SecretSchedule(body: row.body), let tenant = row.id.tenant else { continue }
+            schedules[ResourceID(secret: row.id.name, of: tenant)] = .init(
+                period: schedule.plan.period, last: schedule.lastVersionID)
+        }
+        return schedules
     }
 
     var secretReceiptEpochs: [EpochNumber] {

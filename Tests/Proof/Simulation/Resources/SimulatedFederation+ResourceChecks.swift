@@ -21,6 +21,7 @@ extension SimulatedFederation {
         let payload = known.applied[index]?.payload ?? []
         guard let command = try? KeyCommandCodec.decode(payload) else { return }
         if case .secret(let secret) = command.body { return follow(secret, outcome, payload: payload, in: wraps) }
+        if followStop(command, outcome, payload: payload, in: wraps) { return }
         guard wraps.isFollowed else { return }
         if case .epoch(let epoch) = outcome, epoch.state == .active {
             wraps.resources.currentEpoch = max(wraps.resources.currentEpoch, epoch.number)

@@ -15,6 +15,9 @@ extension SimulatedFederation {
         let tenant = tenants[random.draw(below: tenants.count)]
         let path = "secret/s\(random.draw(below: 2))"
         let present = wrapper.view.resource(ResourceID(secret: path, of: tenant)).flatMap { Secret(body: $0.body) }
+        if let row = wrapper.view.resource(ResourceID(secretSchedule: path, of: tenant)), random.draw(below: 12) == 0 {
+            return stopSchedule(row, in: group, at: node)
+        }
         let numbers = VersionSet((0..<2).map { _ in UInt64(random.draw(below: Int(present?.currentVersion ?? 0) + 2)) })
         var parts: [ResourcePart] = []
         let change: SecretCommand.Change?
@@ -30,21 +33,31 @@ extension SimulatedFederation {
         proposeSecret((parts.map { .resources([.putPart($0)]) } + [.secret(command)])[...], to: group, at: node)
     }
 
-    private func nextUpdate(
-        after present: Secret?, of tenant: TenantName, by wrapper: SymbolicWrapper, parts: inout [ResourcePart]
-    ) -> SecretCommand.Update? {
+    /// An update that only adds a version. An uploaded value comes with its parts.
+    func newVersion(of tenant: TenantName, by wrapper: SymbolicWrapper, isUploaded: Bool)
+        -> (update: SecretCommand.Update, parts: [ResourcePart])?
+    {
         guard let dataKey = wrapper.makeVersion(of: tenant), let tenantKey = wrapper.view.tenant(tenant)?.current else {
             return nil
         }
         let id = SecretID(high: random.next(), low: random.next())
         let bytes = [UInt8](bigEndian: random.next())
         let body = StoredBody(describing: bytes)
-        if random.draw(below: 4) == 0 { parts = body.parts(of: bytes, for: ResourceID(secretValue: id, of: tenant)) }
+        let parts = isUploaded ? body.parts(of: bytes, for: ResourceID(secretValue: id, of: tenant)) : []
         let value = SecretCommand.Value(
             dataKey: dataKey, tenantKeyTag: tenantKey.wrapTag, body: body, bytes: parts.isEmpty ? bytes : [])
         var update = SecretCommand.Update(secretID: id)
         update.version = SecretCommand.NewVersion(id: id, value: value)
         update.rights = .all
+        return (update, parts)
+    }
+
+    private func nextUpdate(
+        after present: Secret?, of tenant: TenantName, by wrapper: SymbolicWrapper, parts: inout [ResourcePart]
+    ) -> SecretCommand.Update? {
+        guard let made = newVersion(of: tenant, by: wrapper, isUploaded: random.draw(below: 4) == 0) else { return nil }
+        var update = made.update
+        parts = made.parts
         switch random.draw(below: 8) {
         case 0...1: update.cas = present?.currentVersion ?? 0
         case 2: update.settings.maximumVersions = UInt32(random.draw(below: 4))
@@ -53,13 +66,14 @@ extension SimulatedFederation {
             update.cas = present?.currentVersion ?? 0
             update.imported = SecretCommand.Import()
             update.imported?.number = (present?.currentVersion ?? 0) + 1 + UInt64(random.draw(below: 3))
+        case 5...6: startSchedule(with: &update, by: wrapper)
         default: break
         }
         return update
     }
 
     /// A write goes on after its upload even if a recovery has come in between: the state machine must notice that.
-    private func proposeSecret(_ bodies: ArraySlice<KeyCommand.Body>, to group: GroupID, at node: SimulatedNode) {
+    func proposeSecret(_ bodies: ArraySlice<KeyCommand.Body>, to group: GroupID, at node: SimulatedNode) {
         guard let body = bodies.first, node.condition == .running, node.place(of: group) != nil,
             checker.groups[group]?.mayLoseItsRows == false
         else { return }
@@ -103,6 +117,7 @@ extension SimulatedFederation {
         switch command.change {
         case .update(let update):
             checkConditions(of: update, on: present)
+            followSchedule(in: update, of: command.resourceID, in: wraps)
             next = present ?? SecretHistory.Known(id: update.secretID)
             erased = next?.apply(update) ?? []
             if !erased.isEmpty { events.note(.secretVersionDropped) }
@@ -113,6 +128,7 @@ extension SimulatedFederation {
             checker.require(present?.id ?? id == id, "I53", "a destruction has hit a later secret of the same path")
             erased = next?.destroy(numbers) ?? []
             if numbers == nil { next = nil }
+            if numbers == nil { wraps.resources.secrets.schedules[command.resourceID] = nil }
             if next != present {
                 events.note(.secretDestroyed)
                 wraps.resources.secrets.receiptEpochs.append(wraps.resources.currentEpoch)
@@ -141,6 +157,7 @@ extension SimulatedFederation {
         let values = expected.known.values.reduce(0) { $0 + $1.versions.count { $0.key != nil } }
         checker.require(view.resourceCount(of: .secretValue) == values, "I53", "a value is there that no secret lists")
         checker.require(view.secretReceiptEpochs == expected.receiptEpochs, "I53", "a receipt is missing or wrong")
+        checkSchedules(in: wrapper.history)
     }
 
     /// Destroys the current version of one secret again, and removes another one. The removal of a third one is dated

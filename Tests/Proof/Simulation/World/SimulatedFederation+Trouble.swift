@@ -259,6 +259,7 @@ extension SimulatedFederation {
         if let first = work.desired.first, work.group != SimulationPlan.directory, leader.number != first {
             return ("I27", "\(leader.name) leads, n\(first) should")
         }
+        if let pending = pendingSchedule(of: work.group) { return ("I77", pending) }
         return work.group == SimulationPlan.directory ? nil : pendingTurnover(of: work.group).map { ("I36", $0) }
     }
 }

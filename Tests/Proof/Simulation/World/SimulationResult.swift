@@ -140,6 +140,7 @@ package enum RareEvent: Int, Hashable, Sendable, CaseIterable {
     case credentialRevoked, credentialRewrapped, credentialRestored, revocationRedone
     case callerUnbound, partnerRemoved
     case secretConflict, secretWriteRepeated, secretVersionDropped, secretDestroyed, secretDestructionRedone
+    case secretRenewed, scheduleStopped
     case droppedByLoss, duplicated, delivered, digestsCompared
     case refusalStoredAsSentence, refusalStoredAsCode
     case placementRecovered, directoryRecovered, groupFounded, crashInHistoryStart, claimRefused

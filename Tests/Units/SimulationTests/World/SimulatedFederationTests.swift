@@ -158,6 +158,7 @@ struct SimulatedFederationTests {
                 .dataKeyErased, .resourceWriteRepeated, .snapshotInstalled, .attachmentRemoved, .creationRepeated,
                 .cancelledAndDisabled, .rotatedAutomatically, .grantReplaced, .credentialRevoked,
                 .credentialRewrapped, .secretConflict, .secretWriteRepeated, .secretVersionDropped, .secretDestroyed,
+                .secretRenewed, .scheduleStopped,
                 .callerUnbound, .partnerRemoved,
             ]
         ),
