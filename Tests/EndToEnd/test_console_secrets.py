@@ -13,7 +13,7 @@ from grpc_calls import search as search_audit
 def name(shared_federation) -> str:
     """A new tenant of `eu`, with whose secrets the operator may do everything."""
     name = f"tenant-{secrets.token_hex(4)}"
-    shared_federation.allow(placement="eu", tenant=name, actions=["secrets", "manageMounts"])
+    shared_federation.allow(placement="eu", tenant=name, actions=["secrets", "manageMounts", "scheduleSecret"])
     return name
 
 
@@ -100,3 +100,18 @@ def test_a_search_crosses_folders_and_mounts(shared_federation, name, console, b
     first = result(console, "secrets/list", **fields)
     second = result(console, "secrets/list", **fields, after=first["next"])
     assert (first["rows"], second["rows"], "next" in second) == ([odd], ["secret/shop/eu/DB"], False)
+
+
+def test_a_schedule_is_shown_and_stopped(shared_federation, name, console, browser):
+    secret = f"eu/{name}/secret/shop/db"
+    shared_federation.claviger("secret", "generate", secret, f"--field={MARKUP}", "--every=30d")
+
+    browser.log_in(console, f"/secrets?secret={secret}")
+    assert "default: 32 characters, 190 bits" in browser.find(".facts", MARKUP).text
+    assert_no_markup(browser)
+    browser.click("Stop the schedule")
+    browser.find("dialog .command", f"claviger secret schedule stop {secret}")
+    browser.click("Stop")
+
+    browser.wait_for("the schedule is gone", lambda: "Stop the schedule" not in browser.text("main"))
+    assert shared_federation.json("secret", "schedule", "list", f"eu/{name}") == []

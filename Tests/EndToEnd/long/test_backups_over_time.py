@@ -5,30 +5,15 @@ import re
 from concurrent.futures import ThreadPoolExecutor
 
 from backup_site import CUSTODIANS, Site, name_custodians, principal
+from wrong_clocks import start_with_clock_ahead
 
 from local_federation import Federation, wait_for
-
-CLOCK_AHEAD = """
-#define _GNU_SOURCE
-#include <dlfcn.h>
-#include <time.h>
-int clock_gettime(clockid_t clock, struct timespec *time) {
-    int result = ((int (*)(clockid_t, struct timespec *))dlsym(RTLD_NEXT, "clock_gettime"))(clock, time);
-    if (!result && (clock == CLOCK_REALTIME || clock == CLOCK_REALTIME_COARSE)) time->tv_sec += 200 * 86400L;
-    return result;
-}
-"""
 
 
 def test_a_clock_that_was_ahead_leaves_the_real_newest_backup_and_its_shares(federation: Federation) -> None:
     name_custodians(federation)
     site = Site(federation)
-    federation.run("cc", "-shared", "-fPIC", "-o", "ahead.so", "-x", "c", "-", "-ldl", stdin=CLOCK_AHEAD.encode())
-    daemon = federation.folder / "ahead"
-    daemon.write_text(f'#!/bin/sh\nLD_PRELOAD={federation.folder}/ahead.so exec clavigerd "$@"\n')
-    daemon.chmod(0o755)
-    federation.kill("eu-north")
-    federation.claviger("local", "start", "eu-north", "--daemon", str(daemon), "--timeout", "180")
+    start_with_clock_ahead(federation, "eu-north")
     there = ("--endpoint", federation.endpoints()["eu-north"], "--only")
     wait_for("the node serves a backup", lambda: site.create(*there, check=False).code == 0)
     federation.kill("eu-north")

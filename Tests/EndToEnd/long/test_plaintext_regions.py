@@ -7,6 +7,7 @@ from dataclasses import replace
 
 import pytest
 from audit_searches import records
+from generated_secrets import await_further_versions
 from vault_site import VaultSite
 
 from local_federation import ROOT, Federation, wait_for
@@ -72,3 +73,18 @@ def test_the_proxy_passes_the_excluded_node_by(site):
         caller = replace(direct, url=url)
         caller.post("secret/data/db", {"data": {"password": "first"}}).ok()
         assert caller.get("secret/data/db").data["data"] == {"password": "first"}
+
+
+def test_values_are_generated_only_where_they_may_be_seen(site):
+    site.federation.allow(placement="eu", tenant="drawn", actions=["scheduleSecret"])
+    only = f"--only --endpoint {site.federation.endpoints()[EXCLUDED]}"
+    assert "is not served in region" in site.claviger(f"secret generate eu/lone/secret/db {only}", check=False).stderr
+
+    site.claviger("secret generate eu/drawn/secret/db --every 10s")
+    await_further_versions(site.federation, "eu/drawn/secret/db", 2)
+    site.claviger("secret schedule stop eu/drawn/secret/db")
+
+    assert refusals(site, "drawn") == []
+    found = records(site.federation, "search eu --tenant drawn --action updateSecret")
+    makers = {row["principal"] for row in found if row["effect"].startswith("generated on schedule")}
+    assert makers and f"node/{EXCLUDED}" not in makers
