@@ -58,6 +58,8 @@ let package = Package(
         .systemLibrary(name: "CPKCS11", providers: [.apt(["libp11-kit-dev"])]),
         .systemLibrary(name: "CGFShare", providers: [.apt(["libgfshare-dev"])]),
         .systemLibrary(name: "CSQLite", providers: [.apt(["libsqlite3-dev"])]),
+        .systemLibrary(name: "CPostgreSQL", pkgConfig: "libpq", providers: [.apt(["libpq-dev"])]),
+        .systemLibrary(name: "CMariaDB", pkgConfig: "libmariadb", providers: [.apt(["libmariadb-dev"])]),
         .target(name: "CPlatform"),
         .target(name: "CTLSChains", dependencies: [nioSSL]),
         .target(name: "CCrashDisk", dependencies: ["CRocksDB"]),
@@ -375,6 +377,16 @@ let package = Package(
                 "Bytes", "CPKCS11", "ClientAPI", "KeyFormats", "KeyModel", "Sovereignty", "Telemetry",
                 "Transport", asn1, crypto, logging, nio,
             ]),
+        .target(
+            name: "DatabaseServing",
+            dependencies: [
+                "Addressing", "ClientAPI", "DatabasePasswords", "Files", "KeyModel", "MetricsPort", "Sovereignty",
+                "StrictJSON", "Telemetry", "TimeFormats", "Transport", "YAMLGuard", logging, nio, nioPosix, protobuf,
+            ]),
+        // Only claviger-database may depend on it, so that no other program links the libraries of databases.
+        .target(
+            name: "DatabaseDrivers",
+            dependencies: ["CMariaDB", "CPostgreSQL", "DatabasePasswords", "DatabaseServing", "TimeFormats"]),
         .target(name: "SealControl", dependencies: ["UnaryGRPC", nio, nioPosix, protobuf], exclude: ["Protos"]),
         .target(name: "ClientSigning", dependencies: ["ClientAPI", nio, crypto, asn1]),
         // Other packages depend on it, so neither it nor what it stands on may have unsafe flags.
@@ -403,6 +415,7 @@ let package = Package(
         .target(
             name: "Fuzzing",
             dependencies: [
+                "DatabaseServing",
                 "PKCS11Daemon",
                 "CPlatform", "CFuzzer", "Bytes", "Files", "UnaryGRPC", "Raft", "KeyModel", "ClientAPI", "YAMLGuard",
                 "Wire", "KeyCrypto", "Audit", "Topology", "Identity", "Authority", "Storage", "Peering", "Cluster",
@@ -457,6 +470,12 @@ let package = Package(
             dependencies: [
                 "Addressing", "CPlatform", "Telemetry", "ProgramSupport", "KubernetesKMS", logging, lifecycle, signals,
                 arguments,
+            ]),
+        .executableTarget(
+            name: "claviger-database",
+            dependencies: [
+                "CPlatform", "DatabaseDrivers", "DatabaseServing", "ProgramSupport", "Telemetry", "YAMLGuard", logging,
+                lifecycle, signals, arguments,
             ]),
         .executableTarget(name: "claviger-sim", dependencies: ["ProgramSupport", "Simulation", arguments]),
         .executableTarget(name: "claviger-fuzz", dependencies: ["Bytes", "ProgramSupport", "Fuzzing", arguments]),
@@ -613,13 +632,18 @@ let package = Package(
             ]),
         .testTarget(name: "VaultAPITests", dependencies: ["HTTPFormats", "KeyModel", "VaultAPI", nioHTTP1]),
         .testTarget(name: "ConsoleServerTests", dependencies: ["ClientAPI", "ConsoleServer", protobuf]),
+        .testTarget(
+            name: "DatabaseServingTests",
+            dependencies: [
+                "ClientAPI", "DatabasePasswords", "DatabaseServing", "StrictJSON", "Telemetry", "YAMLGuard", logging,
+            ]),
         .testTarget(name: "YAMLGuardTests", dependencies: ["YAMLGuard"]),
         // Whether the reference pages of the documentation are true.
         .testTarget(
             name: "ReferenceTests",
             dependencies: [
                 "Files", "KeyModel", "YAMLGuard", "Topology", "Sealing", "KubernetesKMS", "TestSupport",
-                "AccessOperations",
+                "AccessOperations", "DatabaseServing",
             ]),
         .testTarget(name: "TidyTests", dependencies: ["TestSupport"]),
     ],
@@ -634,7 +658,7 @@ let rooms: KeyValuePairs = [
     "Sources/Support": [
         "Addressing", "Bytes", "CPlatform", "CSQLite", "CYAML", "Files", "HTTPClient", "HTTPServer", "ObjectStorage",
         "ProgramSupport", "RequestSigning", "SQLite", "StrictJSON", "Telemetry", "TimeFormats", "Transport",
-        "UnaryGRPC", "YAMLGuard", "MetricsPort", "TTLV", "KMIPClient", "CTLSChains",
+        "UnaryGRPC", "YAMLGuard", "MetricsPort", "TTLV", "KMIPClient", "CTLSChains", "CMariaDB", "CPostgreSQL",
     ],
     "Sources/Federation": ["Authority", "Identity", "LocalDeployment", "Sovereignty", "Topology", "Verification"],
     "Sources/Consensus": ["CRocksDB", "Cluster", "Peering", "Raft", "Storage", "Wire"],
@@ -654,9 +678,9 @@ let rooms: KeyValuePairs = [
         "ClavigerClient", "ClientAPI", "Enrollment", "KubernetesKMS", "NodeEndpoints", "SealControl", "Signer",
         "ClientSigning", "Serving", "AWSKMS", "FailoverProxy", "HTTPEndpoints", "HTTPFormats", "VaultAPI",
         "VaultMigration",
-        "KMIP",
+        "KMIP", "DatabaseDrivers", "DatabaseServing",
     ],
-    "Sources/Programs": ["claviger", "claviger-kms-plugin", "clavigerd"],
+    "Sources/Programs": ["claviger", "claviger-database", "claviger-kms-plugin", "clavigerd"],
     "Tests/Harness": ["EtcdClient", "FederationHarness", "InMemoryTables", "TestSupport"],
     "Tests/Proof": [
         "Adversary", "CChaos", "CCrashDisk", "CFaultPage", "CFaults", "CFuzzer", "Chaos", "Fuzzing", "IntegrationTests",
@@ -693,7 +717,7 @@ let waiting = [
     "AdversaryTests", "FederationHarnessTests", "IntegrationTests", "KeyOperationsTests", "KubernetesKMSTests",
     "LocalDeploymentTests", "NodeEndpointsTests", "ObjectStorageTests", "AuditTests", "BackupTests", "ComplianceTests",
     "ChaosTests", "ReferenceTests", "PeeringTests", "SealingTests", "UnaryGRPCTests", "TransportTests",
-    "HTTPServerTests", "AWSKMSTests", "VaultAPITests", "ConsoleServerTests",
+    "HTTPServerTests", "AWSKMSTests", "VaultAPITests", "ConsoleServerTests", "DatabaseServingTests",
 ]
 for target in package.targets where waiting.contains(target.name) {
     target.swiftSettings?.append(.unsafeFlags(["-Onone"]))
@@ -709,7 +733,8 @@ let staticRuntime = [
 // All of Foundation is 10 to 45 MB more. Programs without its parts here do not link once a module needs it.
 let wholeFoundation = ["-lCoreFoundation", "-l_FoundationICU"]
 for target in package.targets where target.type == .executable && target.name != "claviger-fuzz" {
-    let isSmall = ["claviger", "claviger-demo", "claviger-kms-plugin", "clavigerd"].contains(target.name)
+    let shipped = ["claviger", "claviger-database", "claviger-demo", "claviger-kms-plugin", "clavigerd"]
+    let isSmall = shipped.contains(target.name)
     let flags = (isSmall ? [] : wholeFoundation) + staticRuntime
     target.linkerSettings = [.unsafeFlags(flags, .when(platforms: [.linux]))]
 }
@@ -731,7 +756,7 @@ let proofTools = [
     "FuzzingTests", "claviger-bench", "claviger-chaos", "claviger-fuzz",
 ]
 let selections = [
-    "demo": demoPrograms + ["CPKCS11Module"],
+    "demo": demoPrograms + ["CPKCS11Module", "claviger-database"],
     "quick": package.targets.map(\.name).filter { !proofTools.contains($0) },
 ]
 

@@ -22,4 +22,11 @@ final class WrittenTokens: Sendable {
             if !isSameGroup || known.lexicographicallyPrecedes(token) { tokens[placement] = token }
         }
     }
+
+    func forget() { tokens.withLock { $0 = [:] } }
+}
+
+extension FailoverClient {
+    /// Lets later reads of secrets do without this client's earlier writes. After a restore, they would wait in vain.
+    package func forgetWrittenSecrets() { writtenSecrets.forget() }
 }

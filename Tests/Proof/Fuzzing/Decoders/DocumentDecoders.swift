@@ -19,7 +19,9 @@ import YAMLGuard
 
 /// What people write, and what names them.
 enum DocumentDecoders {
-    static let all = [policy, compliancePolicy, holderKeys, drill, topology, plugin, seals, keyName, spiffeID]
+    static let all: [FuzzedDecoder] =
+        [policy, compliancePolicy, holderKeys, drill, topology, plugin, seals, keyName, spiffeID]
+        + DatabaseFileDecoders.all
 
     private static let compliancePolicy = FuzzedDecoder(
         "compliance-policy", from: "an operator", shape: .text,

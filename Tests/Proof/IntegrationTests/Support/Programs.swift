@@ -12,7 +12,7 @@ enum Programs {
     static let proofTools = ["claviger-bench", "claviger-chaos", "claviger-fuzz"]
     /// All programs of this build, those for developers included.
     static let all =
-        ["claviger", "clavigerd", "claviger-kms-plugin", "claviger-demo", "claviger-sim"]
+        ["claviger", "clavigerd", "claviger-kms-plugin", "claviger-database", "claviger-demo", "claviger-sim"]
         + (BuildFolder.isOptimized ? proofTools : [])
     static var areBuilt: Bool { built.areComplete }
     static let absence: Comment = "SKIPPED: the programs are not beside the tests; run 'make test'"

@@ -1,0 +1,118 @@
+import CMariaDB
+import DatabasePasswords
+import DatabaseServing
+
+/// The statements for MariaDB. Connector/C quotes every name and every text in them.
+final class MariaDBSession: DatabaseSession {
+    private let connection: MariaDBConnection
+    private let accountHost: String
+
+    init(_ connection: MariaDBConnection, accountHost: String) {
+        self.connection = connection
+        self.accountHost = accountHost
+    }
+
+    func ping() throws(DatabaseError) { try connection.run("SELECT 1") }
+
+    // MARK: - The lock
+
+    func lock(_ name: String) throws(DatabaseError) -> Bool {
+        // The name of a lock has at most 64 characters.
+        let key = "SHA2(\(try connection.literal(name)), 256)"
+        try connection.run("SET SESSION wait_timeout = \(SessionLimits.idleWithLockSeconds)")
+        if try connection.run("SELECT GET_LOCK(\(key), 0)") == ["1"] { return true }
+        // Every user may take a named lock, so an account could otherwise prevent its own removal.
+        let strangers = try connection.run(
+            """
+            SELECT USER FROM information_schema.PROCESSLIST WHERE ID = IS_USED_LOCK(\(key))
+                AND USER <> (SELECT USER FROM information_schema.PROCESSLIST WHERE ID = CONNECTION_ID())
+            """)
+        for user in strangers { _ = try signalSessions(of: user) }
+        if try connection.run("SELECT GET_LOCK(\(key), \(SessionLimits.lockWaitSeconds))") == ["1"] { return true }
+        try unlock()
+        return false
+    }
+
+    func unlock() throws(DatabaseError) {
+        try connection.run("DO RELEASE_ALL_LOCKS()")
+        try connection.run("SET SESSION wait_timeout = DEFAULT")
+    }
+
+    // MARK: - Accounts
+
+    func accounts(withPrefix prefix: String) throws(DatabaseError) -> [String] {
+        let text = try connection.literal(prefix)
+        // A role has no host.
+        return try connection.run(
+            """
+            SELECT DISTINCT User FROM mysql.global_priv
+            WHERE LEFT(User, CHAR_LENGTH(\(text))) = \(text) AND Host <> ''
+            """)
+    }
+
+    /// The statements are no transaction, but nobody has the password until all have succeeded.
+    func create(_ account: NewAccount) throws(DatabaseError) {
+        let name = try fullName(account.name, at: accountHost)
+        let hash = try connection.literal(account.verifier)
+        try connection.run("CREATE USER IF NOT EXISTS \(name) IDENTIFIED BY PASSWORD \(hash)")
+        for role in account.memberOf {
+            try connection.run("GRANT \(connection.literal(role)) TO \(name)")
+            try connection.run("SET DEFAULT ROLE \(connection.literal(role)) FOR \(name)")
+        }
+    }
+
+    /// MariaDB's accounts have no time at which they end.
+    func renew(_ account: String, validUntil: Int64) throws(DatabaseError) -> Bool {
+        try !fullNames(of: account).isEmpty
+    }
+
+    func setPassword(of account: String, to password: DatabasePassword) throws(DatabaseError) {
+        let hash = try connection.literal(password.mariaDBHash)
+        try connection.run("ALTER USER \(fullName(account, at: accountHost)) IDENTIFIED BY PASSWORD \(hash)")
+    }
+
+    private func fullName(_ user: String, at host: String) throws(DatabaseError) -> String {
+        "\(try connection.literal(user))@\(try connection.literal(host))"
+    }
+
+    /// The accounts of this name at any host, because the file's `accountHost` may have changed.
+    private func fullNames(of user: String) throws(DatabaseError) -> [String] {
+        let hosts = try connection.run(
+            "SELECT Host FROM mysql.global_priv WHERE User = \(connection.literal(user)) AND Host <> ''")
+        return try hosts.map { host throws(DatabaseError) in try fullName(user, at: host) }
+    }
+
+    // MARK: - Removal
+
+    func lockOut(_ account: String) throws(DatabaseError) {
+        for name in try fullNames(of: account) { try connection.run("ALTER USER \(name) ACCOUNT LOCK") }
+        _ = try signalSessions(of: account)
+    }
+
+    /// Tables have no owner in MariaDB, so there is nothing to inherit.
+    func drop(_ account: String, heirs: [String]) throws(DatabaseError) {
+        // Sessions outlive their account, and a sweep would no longer find them.
+        try endSessions(of: account)
+        for name in try fullNames(of: account) { try connection.run("DROP USER IF EXISTS \(name)") }
+        // A login that was under way at the lockout shows only now.
+        try endSessions(of: account)
+    }
+
+    /// Returns whether the user had a session.
+    private func signalSessions(of user: String) throws(DatabaseError) -> Bool {
+        let sessions = try connection.run(
+            "SELECT ID FROM information_schema.PROCESSLIST WHERE BINARY USER = \(connection.literal(user))")
+        for number in sessions.compactMap({ UInt64($0) }) {
+            do {
+                try connection.run("KILL CONNECTION \(number)")
+            } catch {
+                guard connection.errorNumber == ER_NO_SUCH_THREAD else { throw error }
+            }
+        }
+        return !sessions.isEmpty
+    }
+
+    private func endSessions(of user: String) throws(DatabaseError) {
+        try waitForEndOfSessions { () throws(DatabaseError) in try signalSessions(of: user) }
+    }
+}

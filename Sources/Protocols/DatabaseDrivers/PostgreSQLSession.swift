@@ -1,0 +1,148 @@
+import DatabasePasswords
+import DatabaseServing
+import TimeFormats
+
+/// The statements for PostgreSQL. libpq quotes every name and every text in them.
+final class PostgreSQLSession: DatabaseSession {
+    private let connection: PostgreSQLConnection
+    private let database: String
+    private let driver: PostgreSQLDriver
+
+    init(_ connection: PostgreSQLConnection, database: String, driver: PostgreSQLDriver) {
+        self.connection = connection
+        self.database = database
+        self.driver = driver
+    }
+
+    func ping() throws(DatabaseError) { try connection.run("SELECT 1") }
+
+    // MARK: - The lock
+
+    func lock(_ name: String) throws(DatabaseError) -> Bool {
+        let key = "hashtextextended(\(try connection.literal(name)), 0)"
+        try connection.run("SET idle_session_timeout = '\(SessionLimits.idleWithLockSeconds)s'")
+        if try connection.run("SELECT pg_try_advisory_lock(\(key))") == ["t"] { return true }
+        do throws(DatabaseError) {
+            // Every user may take an advisory lock, so an account could otherwise prevent its own removal.
+            try connection.run(
+                """
+                SELECT pg_terminate_backend(pid) FROM pg_locks JOIN pg_stat_activity USING (pid)
+                WHERE locktype = 'advisory' AND objsubid = 1 AND (classid::bigint << 32 | objid::bigint) = \(key)
+                    AND datname = current_database() AND usename IS DISTINCT FROM session_user;
+                SELECT pg_advisory_lock(\(key))
+                """)
+            return true
+        } catch {
+            guard error.kind == .busy else { throw error }
+            // The lock may have been granted in the moment of the timeout.
+            try unlock()
+            return false
+        }
+    }
+
+    func unlock() throws(DatabaseError) {
+        try connection.run("SELECT pg_advisory_unlock_all(); RESET idle_session_timeout")
+    }
+
+    // MARK: - Accounts
+
+    func accounts(withPrefix prefix: String) throws(DatabaseError) -> [String] {
+        try connection.run("SELECT rolname FROM pg_roles WHERE starts_with(rolname, \(connection.literal(prefix)))")
+    }
+
+    func create(_ account: NewAccount) throws(DatabaseError) {
+        let name = try connection.identifier(account.name)
+        let verb = try number(of: account.name) == nil ? "CREATE" : "ALTER"
+        let password = try connection.literal(account.verifier)
+        var statements = ["\(verb) ROLE \(name) LOGIN PASSWORD \(password) \(try validity(until: account.validUntil))"]
+        for role in account.memberOf { statements.append("GRANT \(try connection.identifier(role)) TO \(name)") }
+        try connection.run(statements.joined(separator: "; "))
+    }
+
+    func renew(_ account: String, validUntil: Int64) throws(DatabaseError) -> Bool {
+        guard try number(of: account) != nil else { return false }
+        try connection.run("ALTER ROLE \(connection.identifier(account)) \(validity(until: validUntil))")
+        return true
+    }
+
+    func setPassword(of account: String, to password: DatabasePassword) throws(DatabaseError) {
+        guard let verifier = password.scramVerifier() else {
+            throw DatabaseError(.busy, "OpenSSL cannot compute a verifier")
+        }
+        try connection.run("ALTER ROLE \(connection.identifier(account)) PASSWORD \(connection.literal(verifier))")
+    }
+
+    /// The OID of a role; nil if there is no such role.
+    private func number(of role: String) throws(DatabaseError) -> UInt32? {
+        let found = try connection.run("SELECT oid FROM pg_roles WHERE rolname = \(connection.literal(role))")
+        return found.first.flatMap { UInt32($0) }
+    }
+
+    private func validity(until milliseconds: Int64) throws(DatabaseError) -> String {
+        let (seconds, rest) = max(milliseconds, 0).quotientAndRemainder(dividingBy: 1000)
+        return "VALID UNTIL \(try connection.literal(TimestampFormat.text(seconds: seconds, milliseconds: rest)))"
+    }
+
+    // MARK: - Removal
+
+    func lockOut(_ account: String) throws(DatabaseError) {
+        guard let number = try number(of: account) else { return }
+        // A session that is changing its own password holds the role's row, so sessions end before and after.
+        _ = try signalSessions(of: number)
+        try connection.run("ALTER ROLE \(connection.identifier(account)) NOLOGIN PASSWORD NULL")
+        _ = try signalSessions(of: number)
+    }
+
+    func drop(_ account: String, heirs: [String]) throws(DatabaseError) {
+        guard let number = try number(of: account) else { return }
+        try endSessions(of: number)
+        try handOver(from: account, number: number, heirs: heirs)
+        try connection.run("DROP ROLE \(connection.identifier(account))")
+        // A login that was under way at the lockout shows only now.
+        try endSessions(of: number)
+    }
+
+    /// Returns whether the role had a session.
+    private func signalSessions(of role: UInt32) throws(DatabaseError) -> Bool {
+        try !connection.run("SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE usesysid = \(role)").isEmpty
+    }
+
+    private func endSessions(of role: UInt32) throws(DatabaseError) {
+        try waitForEndOfSessions { () throws(DatabaseError) in try signalSessions(of: role) }
+    }
+
+    /// Reassigns what the account owns, and revokes what it was granted. Both work in one database at a time.
+    private func handOver(from account: String, number: UInt32, heirs: [String]) throws(DatabaseError) {
+        // What belongs to the whole server, such as a database, can be reassigned from any database.
+        let databases = try connection.run(
+            """
+            SELECT DISTINCT coalesce(datname, current_database())
+            FROM pg_shdepend LEFT JOIN pg_database ON pg_database.oid = dbid
+            WHERE refclassid = 'pg_authid'::regclass AND refobjid = \(number)
+            """)
+        guard !databases.isEmpty else { return }
+        // Any other heir would run the account's SECURITY DEFINER functions with rights that the account never had.
+        let roles = try connection.run(
+            """
+            SELECT rolname FROM pg_auth_members JOIN pg_roles ON pg_roles.oid = roleid
+            WHERE member = \(number) ORDER BY rolname
+            """)
+        guard let heir = heirs.first(where: roles.contains) ?? roles.first else {
+            throw DatabaseError(
+                .refused, "it has objects or privileges, and no role that could inherit them; grant it a role")
+        }
+        // An administrator who is no superuser acts for the account only as its member.
+        try connection.run("GRANT \(connection.identifier(account)) TO CURRENT_USER")
+        for name in databases {
+            do throws(DatabaseError) {
+                let place = name == database ? connection : try driver.administer(name)
+                let owner = try place.identifier(account)
+                try place.run("REASSIGN OWNED BY \(owner) TO \(place.identifier(heir)); DROP OWNED BY \(owner)")
+            } catch {
+                guard name != database else { throw error }
+                // The session with the lock has survived the failure of another one.
+                throw DatabaseError(.refused, "in the database '\(name)': \(error)")
+            }
+        }
+    }
+}

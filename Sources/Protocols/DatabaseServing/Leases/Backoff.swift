@@ -1,0 +1,31 @@
+/// Remembers the steps that have failed, so that they neither run at once again nor keep other steps waiting.
+package struct Backoff: Sendable {
+    private struct Failure {
+        var pause: Duration
+        var retryAt: ContinuousClock.Instant
+    }
+
+    private static let firstPause = Duration.milliseconds(500)
+    private static let longestPause = Duration.seconds(30)
+    /// A step that nobody has retried for this long is no longer needed.
+    private static let retention = Duration.seconds(300)
+
+    private var failures: [String: Failure] = [:]
+
+    package init() {}
+
+    /// Each further failure doubles the pause.
+    package mutating func noteFailure(of step: String, at now: ContinuousClock.Instant) {
+        let pause = failures[step].map { min($0.pause * 2, Self.longestPause) } ?? Self.firstPause
+        failures = failures.filter { now - $0.value.retryAt < Self.retention }
+        failures[step] = Failure(pause: pause, retryAt: now + pause)
+    }
+
+    /// The next failure has the shortest pause again.
+    package mutating func noteSuccess(of step: String) { failures[step] = nil }
+
+    /// The steps whose pause has not ended, the longest wait first.
+    package func waiting(at now: ContinuousClock.Instant) -> [String] {
+        failures.filter { $0.value.retryAt > now }.sorted { $0.value.retryAt > $1.value.retryAt }.map(\.key)
+    }
+}

@@ -1,0 +1,175 @@
+import ClientAPI
+
+/// Creates, renews and removes the accounts of one database. The caller holds the database's lock on the session.
+package struct LeaseSteps {
+    /// The federation's limit for the leases that a call skips.
+    private static let mostSkippedLeases = 1000
+
+    private let roles: [LeasedRole]
+    private let source: any LeaseSource
+    private let monitor: ServingMonitor
+    /// After this time, the rest of a list waits for the next round, so that new accounts do not wait behind it.
+    private let timeForList: Duration
+    private var failedLeases = Backoff()
+    private var failedOrphans = Backoff()
+
+    package init(
+        roles: [LeasedRole], source: any LeaseSource, monitor: ServingMonitor, timeForList: Duration = .seconds(1)
+    ) {
+        self.roles = roles
+        self.source = source
+        self.monitor = monitor
+        self.timeForList = timeForList
+    }
+
+    /// The leases whose work has failed a moment ago.
+    package var skippedLeases: [String] { Array(failedLeases.waiting(at: .now).prefix(Self.mostSkippedLeases)) }
+
+    /// Asks for work, does it, and confirms it. An answer from before the lock could ask for an account that another
+    /// program has removed since.
+    package mutating func work(on session: any DatabaseSession, names: AccountNames) async throws {
+        let work = try await source.work(wait: .zero, skipping: skippedLeases)
+        let known: [Claviger_V1_DatabaseWork.Step] = [.create, .renew, .remove]
+        guard work.allSatisfy({ names.contains($0.account) && known.contains($0.step) }) else {
+            throw ClientError(.internalError, "a node has asked for an unknown step, or about a foreign account")
+        }
+        let removals = work.filter { $0.step == .remove }
+        // Callers wait for these, so they are confirmed before a removal can wait for a table.
+        try await provide(work.filter { $0.step != .remove }, on: session)
+        let ended = removals.map { Removal(account: $0.account, role: $0.role, retryKey: $0.leaseID) }
+        var backoff = failedLeases
+        defer { failedLeases = backoff }
+        let removed = try remove(ended, as: .remove, on: session, backoff: &backoff)
+        let done = removals.filter { removed.contains($0.account) }
+        try await confirm(done.map { Claviger_V1_DatabaseWorkResult($0) }, missingAccounts: [])
+    }
+
+    /// Removes the accounts that have no lease, and reports the leases that have no account. Returns false if some
+    /// accounts have not had their turn.
+    package mutating func sweep(on session: any DatabaseSession, names: AccountNames) async throws -> Bool {
+        // A lease is committed before its account is made, so the later list has the lease of every listed account.
+        let accounts = try session.accounts(withPrefix: names.prefix).filter(names.contains)
+        let leases = try await source.leasedAccounts()
+        guard leases.accountPrefix == names.prefix else {
+            throw ClientError(.internalError, "the list of leases is for another prefix than the registration")
+        }
+        let present = Set(try session.accounts(withPrefix: names.prefix))
+        try await confirm([], missingAccounts: leases.activeAccounts.filter { !present.contains($0) })
+
+        let started = ContinuousClock.now
+        let spared = Set(leases.activeAccounts + leases.changingAccounts + failedOrphans.waiting(at: started))
+        let orphans = accounts.filter { !spared.contains($0) }.map { Removal(account: $0, role: nil, retryKey: $0) }
+        var backoff = failedOrphans
+        defer { failedOrphans = backoff }
+        let removed = try remove(orphans, as: .sweep, on: session, backoff: &backoff)
+        let handled = removed.union(backoff.waiting(at: started))
+        return orphans.allSatisfy { handled.contains($0.account) }
+    }
+
+    private func confirm(_ results: [Claviger_V1_DatabaseWorkResult], missingAccounts: [String]) async throws {
+        guard !results.isEmpty || !missingAccounts.isEmpty else { return }
+        try await source.confirm(results, missingAccounts: missingAccounts)
+        for account in missingAccounts { monitor.noteMissing(account) }
+    }
+
+    // MARK: - Creating and renewing
+
+    private mutating func provide(_ work: [Claviger_V1_DatabaseWork], on session: any DatabaseSession) async throws {
+        var results: [Claviger_V1_DatabaseWorkResult] = []
+        var missing: [String] = []
+        let end = ContinuousClock.now + timeForList
+        for item in work {
+            let step: ServingMonitor.Step = item.step == .create ? .create : .renew
+            do throws(DatabaseError) {
+                if try provide(item, on: session) {
+                    results.append(Claviger_V1_DatabaseWorkResult(item))
+                    monitor.noteSuccess(of: step, account: item.account)
+                } else {
+                    missing.append(item.account)
+                }
+                failedLeases.noteSuccess(of: item.leaseID)
+            } catch {
+                guard error.kind != .disconnected else { throw error }
+                monitor.noteFailure(of: step, account: item.account, error)
+                if step == .create, error.kind == .refused {
+                    results.append(Claviger_V1_DatabaseWorkResult(item, failed: true))
+                } else {
+                    failedLeases.noteFailure(of: item.leaseID, at: .now)
+                }
+            }
+            if ContinuousClock.now >= end { break }
+        }
+        try await confirm(results, missingAccounts: missing)
+    }
+
+    /// Returns false for the renewal of an account that does not exist. To make it again could revive a revoked one.
+    private func provide(_ item: Claviger_V1_DatabaseWork, on session: any DatabaseSession)
+        throws(DatabaseError) -> Bool
+    {
+        guard item.step == .create else { return try session.renew(item.account, validUntil: item.validUntil) }
+        guard let role = roles.first(where: { $0.name == item.role }) else {
+            throw DatabaseError(.refused, "this file has no role '\(item.role)'; give all programs the same roles")
+        }
+        // PostgreSQL would take any other text for the password itself.
+        guard item.verifier.hasPrefix("SCRAM-SHA-256$") || item.verifier.hasPrefix("*") else {
+            throw DatabaseError(.refused, "the node has sent no verifier")
+        }
+        try session.create(
+            NewAccount(
+                name: item.account, verifier: item.verifier, memberOf: role.memberOf, validUntil: item.validUntil))
+        return true
+    }
+
+    // MARK: - Removing
+
+    private struct Removal {
+        let account: String
+        /// Nil for an account without a lease.
+        let role: String?
+        let retryKey: String
+    }
+
+    /// Returns the accounts that are gone. All are locked out first, because a drop may wait for a table.
+    private func remove(
+        _ removals: [Removal], as step: ServingMonitor.Step, on session: any DatabaseSession, backoff: inout Backoff
+    ) throws(DatabaseError) -> Set<String> {
+        let lockedOut = try attempt(removals, as: step, backoff: &backoff) { removal throws(DatabaseError) in
+            try session.lockOut(removal.account)
+        }
+        let dropped = try attempt(lockedOut, as: step, backoff: &backoff) { removal throws(DatabaseError) in
+            try session.drop(removal.account, heirs: heirs(for: removal.role))
+        }
+        for removal in dropped {
+            backoff.noteSuccess(of: removal.retryKey)
+            monitor.noteSuccess(of: step, account: removal.account)
+        }
+        return Set(dropped.map(\.account))
+    }
+
+    /// Returns the removals for which `action` has succeeded before the time was up.
+    private func attempt(
+        _ removals: [Removal], as step: ServingMonitor.Step, backoff: inout Backoff,
+        _ action: (Removal) throws(DatabaseError) -> Void
+    ) throws(DatabaseError) -> [Removal] {
+        var succeeded: [Removal] = []
+        let end = ContinuousClock.now + timeForList
+        for removal in removals {
+            do throws(DatabaseError) {
+                try action(removal)
+                succeeded.append(removal)
+            } catch {
+                backoff.noteFailure(of: removal.retryKey, at: .now)
+                guard error.kind != .disconnected else { throw error }
+                monitor.noteFailure(of: step, account: removal.account, error)
+            }
+            if ContinuousClock.now >= end { break }
+        }
+        return succeeded
+    }
+
+    /// The file may have lost or changed the account's role, so the heirs of all other roles follow.
+    private func heirs(for role: String?) -> [String] {
+        let own = roles.first { $0.name == role }?.memberOf ?? []
+        return own + roles.compactMap(\.memberOf.first)
+    }
+}

@@ -1,0 +1,107 @@
+import ClientAPI
+
+/// Keeps the accounts of one database equal to its leases. Any number of programs may run one, and any may die.
+package actor LeaseWorker {
+    /// A holder that has gone silent delays work by this much.
+    private static let waitForWork = Duration.seconds(1)
+    private static let firstPause = Duration.milliseconds(250)
+    /// Each refused call leaves an audit record, and each refused login a line in the database's log.
+    private static let longestPause = Duration.seconds(4)
+    private static let sweepInterval = Duration.seconds(60)
+    private static let sweepRetryInterval = Duration.seconds(5)
+
+    private let executor = BlockingExecutor(label: "database-leases")
+    private let driver: any DatabaseDriver
+    private let source: any LeaseSource
+    private let monitor: ServingMonitor
+    private var steps: LeaseSteps
+    private var session: (any DatabaseSession)?
+    /// Nil until the database is registered.
+    private var names: AccountNames?
+    private var nextSweep = ContinuousClock.now
+
+    package nonisolated var unownedExecutor: UnownedSerialExecutor { executor.asUnownedSerialExecutor() }
+
+    package init(roles: [LeasedRole], driver: any DatabaseDriver, source: any LeaseSource, monitor: ServingMonitor) {
+        self.driver = driver
+        self.source = source
+        self.monitor = monitor
+        steps = LeaseSteps(roles: roles, source: source, monitor: monitor)
+    }
+
+    /// Runs until its task is cancelled, and waits as long for a database or a federation that does not answer.
+    package func run() async {
+        var pause = Self.firstPause
+        while !Task.isCancelled {
+            if await runRound() {
+                pause = Self.firstPause
+            } else {
+                try? await Task.sleep(for: pause)
+                pause = min(pause * 2, Self.longestPause)
+            }
+        }
+        session = nil
+    }
+
+    /// Waits a moment for work, does it, and sweeps if that is due. Returns false if the round has failed.
+    package func runRound() async -> Bool {
+        do {
+            try await serve()
+            return true
+        } catch {
+            if !Task.isCancelled { monitor.noteOutage(error) }
+            // An outage may have been a restore of either side, so both are compared again afterwards.
+            if error is ClientError { names = nil } else { session = nil }
+            nextSweep = .now
+            return false
+        }
+    }
+
+    private func serve() async throws {
+        let session = try self.session ?? driver.connect()
+        self.session = session
+        try session.ping()
+        monitor.noteContact(with: .database)
+        let names = try await registeredNames()
+        let isSweepDue = nextSweep <= .now
+        // This answer only ends the wait. The work itself is read again under the lock.
+        let waiting = try await source.work(wait: isSweepDue ? .zero : Self.waitForWork, skipping: steps.skippedLeases)
+        monitor.noteContact(with: .federation)
+        guard !waiting.isEmpty || isSweepDue, try session.lock("leases \(names.prefix)") else { return }
+
+        var steps = self.steps
+        defer { self.steps = steps }
+        do {
+            if !waiting.isEmpty { try await steps.work(on: session, names: names) }
+            if isSweepDue { try await sweep(with: &steps, on: session, names: names) }
+        } catch {
+            // The end of the session releases the lock.
+            self.session = nil
+            throw error
+        }
+        try session.unlock()
+    }
+
+    private func registeredNames() async throws -> AccountNames {
+        if let names { return names }
+        let prefix = try await source.register()
+        guard let registered = AccountNames(prefix: prefix) else {
+            throw ClientError(.internalError, "a node has named an account prefix of an unknown form")
+        }
+        names = registered
+        return registered
+    }
+
+    private func sweep(with steps: inout LeaseSteps, on session: any DatabaseSession, names: AccountNames) async throws
+    {
+        do {
+            guard try await steps.sweep(on: session, names: names) else { return }
+            monitor.noteSweep()
+            nextSweep = .now + Self.sweepInterval
+        } catch let error as ClientError {
+            // A list that keeps failing must not slow down the work on leases.
+            monitor.noteFailedSweep(error)
+            nextSweep = .now + Self.sweepRetryInterval
+        }
+    }
+}

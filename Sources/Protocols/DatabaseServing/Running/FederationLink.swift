@@ -1,0 +1,69 @@
+import ClientAPI
+import FoundationEssentials
+import NIOCore
+import SwiftProtobuf
+import Transport
+
+/// The calls of one database's program to the federation.
+struct FederationLink: LeaseSource, SecretStore {
+    private let client: FailoverClient
+    private let configuration: ServingConfiguration
+
+    /// Reads the identity and begins to connect. No node need answer yet.
+    init(_ configuration: ServingConfiguration) async throws {
+        var settings = try ClientConfiguration(
+            endpoints: configuration.endpoints, identityDirectory: configuration.identity,
+            preferredRegions: configuration.regions)
+        settings.trustDomain = configuration.trustDomain
+        client = try await FailoverClient(settings)
+        self.configuration = configuration
+    }
+
+    func close() async { await client.close() }
+
+    // MARK: - Leases
+
+    func register() async throws(ClientError) -> String {
+        let roles = configuration.roles.map { role in
+            var message = Claviger_V1_DatabaseRole()
+            message.name = role.name
+            message.ttlSeconds = role.ttlSeconds
+            message.maxTtlSeconds = role.maximumTTLSeconds
+            return message
+        }
+        let engine: Claviger_V1_DatabaseEngine = configuration.server.engine == .postgresql ? .postgresql : .mariadb
+        return try await client.registerDatabase(configuration.fullName, engine: engine, roles: roles).accountPrefix
+    }
+
+    func work(wait: Duration, skipping leases: [String]) async throws(ClientError) -> [Claviger_V1_DatabaseWork] {
+        try await client.databaseWork(configuration.fullName, wait: TimeAmount(wait), skipping: leases)
+    }
+
+    func confirm(_ results: [Claviger_V1_DatabaseWorkResult], missingAccounts: [String]) async throws(ClientError) {
+        try await client.confirmDatabaseWork(configuration.fullName, results: results, missingAccounts: missingAccounts)
+    }
+
+    func leasedAccounts() async throws(ClientError) -> Claviger_V1_ListDatabaseAccountsResponse {
+        try await client.databaseAccounts(configuration.fullName)
+    }
+
+    // MARK: - Secrets
+
+    func read(_ path: String) async throws(ClientError) -> StoredSecret {
+        do throws(ClientError) {
+            let reply = try await client.getSecret("\(configuration.tenant)/\(path)")
+            return StoredSecret(
+                version: reply.version.number, writtenAt: reply.version.createdNanos / 1_000_000,
+                value: reply.value.isEmpty ? nil : Array(reply.value))
+        } catch {
+            guard error.code == .keyNotFound else { throw error }
+            return .absent
+        }
+    }
+
+    func write(_ value: [UInt8], to path: String, replacing version: UInt64) async throws(ClientError) -> UInt64 {
+        try await client.putSecret("\(configuration.tenant)/\(path)", value: value, cas: version).number
+    }
+
+    func forgetWrites() { client.forgetWrittenSecrets() }
+}

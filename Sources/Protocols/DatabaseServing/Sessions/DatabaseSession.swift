@@ -1,0 +1,59 @@
+package import DatabasePasswords
+
+/// Reaches one database server. Every call blocks its thread, for a limited time.
+package protocol DatabaseDriver: Sendable {
+    /// Logs in as the administrator. It refuses a replica, and an administrator who could not remove accounts.
+    func connect() throws(DatabaseError) -> any DatabaseSession
+    /// Logs in and out as an application would. It throws `wrongPassword` only if the server has said so.
+    func testLogin(of account: String, password: DatabasePassword) throws(DatabaseError)
+}
+
+/// The administrator's session, which ends with this object. It never reconnects, so a statement that succeeds after
+/// `lock` has run under that lock. Every method is harmless to repeat.
+package protocol DatabaseSession: AnyObject {
+    func ping() throws(DatabaseError)
+    /// Returns false if another program has kept the lock for `SessionLimits.lockWaitSeconds`.
+    func lock(_ name: String) throws(DatabaseError) -> Bool
+    func unlock() throws(DatabaseError)
+
+    func accounts(withPrefix prefix: String) throws(DatabaseError) -> [String]
+    func create(_ account: NewAccount) throws(DatabaseError)
+    /// Returns false if there is no such account. `validUntil` is in milliseconds since 1970.
+    func renew(_ account: String, validUntil: Int64) throws(DatabaseError) -> Bool
+    /// Refuses further logins, and tells the account's sessions to end. It waits for no table.
+    func lockOut(_ account: String) throws(DatabaseError)
+    /// Returns once the account and its sessions are gone. What it owns goes to the first of `heirs` of which it is a
+    /// member, or else to another of its roles.
+    func drop(_ account: String, heirs: [String]) throws(DatabaseError)
+    /// The account must exist.
+    func setPassword(of account: String, to password: DatabasePassword) throws(DatabaseError)
+}
+
+/// The account of a lease.
+package struct NewAccount: Sendable {
+    package let name: String
+    package let verifier: String
+    package let memberOf: [String]
+    /// In milliseconds since 1970.
+    package let validUntil: Int64
+
+    package init(name: String, verifier: String, memberOf: [String], validUntil: Int64) {
+        self.name = name
+        self.verifier = verifier
+        self.memberOf = memberOf
+        self.validUntil = validUntil
+    }
+}
+
+/// The times that every driver keeps to, in seconds.
+package enum SessionLimits {
+    package static let connectSeconds = 5
+    /// For the program's lock, for a table, and for the end of an account's sessions.
+    package static let lockWaitSeconds = 1
+    /// The server cancels a statement after this time.
+    package static let statementSeconds = 10
+    /// The program gives up on a silent server after this time.
+    package static let answerSeconds = 15
+    /// The server ends a session that holds the lock and is silent, so that a stopped program does not block its twin.
+    package static let idleWithLockSeconds = 5
+}
