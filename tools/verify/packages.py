@@ -17,9 +17,11 @@ _PROGRAMS = {
     "claviger-node": ("clavigerd",),
     "claviger-kms-plugin": ("claviger-kms-plugin",),
     "claviger-pkcs11": (),
+    "claviger-database": ("claviger-database",),
     "claviger-tools": ("claviger", "claviger-demo"),
 }
 _IMAGE_PROGRAMS = ("claviger", "clavigerd", "claviger-kms-plugin")
+_DATABASE_IMAGE_PROGRAMS = ("claviger", "claviger-database")
 
 
 def packages(context: Context) -> str:
@@ -31,8 +33,9 @@ def packages(context: Context) -> str:
     for package, programs in _PROGRAMS.items():
         digests |= _check_package(context, _only(files, f"{package}_*.deb"), programs)
     check_image(_only(files, "claviger_*.oci.tar"), digests)
+    check_image(_only(files, "claviger-database_*.oci.tar"), digests, _DATABASE_IMAGE_PROGRAMS)
     megabytes = round(sum(file.stat().st_size for file in files) / 1e6)
-    return f"{len(_PROGRAMS)} packages and an image, {megabytes} MB; sums agree, {len(digests)} programs start"
+    return f"{len(_PROGRAMS)} packages and two images, {megabytes} MB; sums agree, {len(digests)} programs start"
 
 
 def summed_files(folder: Path) -> list[Path]:
@@ -80,7 +83,7 @@ def _check_module(root: Path) -> None:
         raise StepFailed(f"claviger-pkcs11 registers {name}, and does not have that module")
 
 
-def check_image(image: Path, digests: dict[str, str]) -> None:
+def check_image(image: Path, digests: dict[str, str], programs: tuple[str, ...] = _IMAGE_PROGRAMS) -> None:
     """Follows the image's index to its layers, which must hold the same programs as the packages."""
     found: dict[str, str] = {}
     try:
@@ -90,11 +93,11 @@ def check_image(image: Path, digests: dict[str, str]) -> None:
             _blob(layout, manifest["config"]["digest"])
             for layer in manifest["layers"]:
                 with tarfile.open(fileobj=io.BytesIO(gzip.decompress(_blob(layout, layer["digest"])))) as files:
-                    present = [name for name in _IMAGE_PROGRAMS if f"usr/bin/{name}" in files.getnames()]
+                    present = [name for name in programs if f"usr/bin/{name}" in files.getnames()]
                     found |= {name: _sha256(_member(files, f"usr/bin/{name}")) for name in present}
     except (tarfile.TarError, zlib.error, EOFError, LookupError, ValueError) as error:
         raise StepFailed(f"{image.name} cannot be read: {error}") from error
-    for program in _IMAGE_PROGRAMS:
+    for program in programs:
         if found.get(program) != digests[program]:
             raise StepFailed(f"{image.name} lacks the {program} of the packages")
 
