@@ -6,6 +6,7 @@ import zipfile
 
 import pytest
 from conftest import start
+from cryptography import x509
 from cryptography.hazmat.primitives import hashes, serialization
 from cryptography.hazmat.primitives.asymmetric import padding
 from pkcs11_host import Number, Room
@@ -57,6 +58,17 @@ def test_the_log_explains_the_pin_files_that_openssl_misreads(reader):
         key = "pkcs11:token=eu.acme;object=web;pin-source=file:$PWD/misread"
         reader.run(f'! OPENSSL_CONF=pkcs11.cnf openssl dgst -engine pkcs11 -keyform engine -sign "{key}" order.txt')
         assert cause in reader.token.log() and content.strip() not in reader.token.log()
+
+
+def test_a_certificate_authority_issues_and_revokes_with_its_key_in_claviger(reader):
+    request = "openssl req -new -newkey ed25519 -nodes -keyout shop.key -subj /CN=shop.example -out shop.csr"
+    reader.run(request)
+    reader.follow("A certificate authority")
+    root = x509.load_pem_x509_certificate((reader.folder / "root.pem").read_bytes())
+    assert root.public_key() == reader.token.public_key("root")
+    verify = "openssl verify -CAfile root.pem -purpose sslserver -verify_hostname shop.example"
+    assert reader.run(f"{verify} shop.pem").text == "shop.pem: OK\n"
+    assert "certificate revoked" in reader.run(f"! {verify} -crl_check -CRLfile root.crl shop.pem").stderr
 
 
 def test_openssh_signs_a_certificate(reader):
