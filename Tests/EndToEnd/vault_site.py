@@ -188,7 +188,7 @@ class VaultSite(AWSSite):
         variables = {name: value for name, value in inherited.items() if not name.startswith(foreign)}
         folders = [self.federation.programs.folder, Path(sys.executable).parent]
         # `make test` installs no clients, so its tests must not find those that happen to be there.
-        if "/vault_clients/" in os.environ.get("PYTEST_CURRENT_TEST", ""):
+        if any(folder in os.environ.get("PYTEST_CURRENT_TEST", "") for folder in ("/vault_clients/", "/databases/")):
             folders += [BAO.parent, ROOT / ".build/vault-python/bin", ROOT / ".build/vault-programs/bin"]
         variables["PATH"] = os.pathsep.join([*map(str, folders), variables["PATH"]])
         variables["VAULT_ADDR"] = variables["BAO_ADDR"] = url or self.url()

@@ -122,6 +122,8 @@ _PKCS11_FOLDER = "Tests/EndToEnd/pkcs11_clients"
 PKCS11_STAGE = PytestStage("pkcs11-clients", folders=(_PKCS11_FOLDER,), is_parallel=True)
 _KUBERNETES_FOLDER = "Tests/EndToEnd/kubernetes_clusters"
 KUBERNETES_STAGE = PytestStage("kubernetes", folders=(_KUBERNETES_FOLDER,), is_parallel=True)
+_DATABASES_FOLDER = "Tests/EndToEnd/databases"
+DATABASES_STAGE = PytestStage("databases", folders=(_DATABASES_FOLDER,), is_parallel=True)
 LONG_STAGES = (
     LONG_COMPUTING_STAGE,
     LONG_STAGE,
@@ -131,6 +133,7 @@ LONG_STAGES = (
     KUBERNETES_STAGE,
     PKCS11_STAGE,
     KMIP_STAGE,
+    DATABASES_STAGE,
 )
 
 # A stage is defined by what it leaves out. A second --filter would add to the user's filter instead of narrowing it.
@@ -150,7 +153,7 @@ STAGES: tuple[Stage, ...] = (
     PytestStage(
         "pytest",
         folders=("Tests/EndToEnd", "Tests/Tools"),
-        ignored=(_LONG_FOLDER, _AWS_FOLDER, _VAULT_FOLDER, _KUBERNETES_FOLDER, _PKCS11_FOLDER, _KMIP_FOLDER),
+        ignored=tuple(folder for stage in LONG_STAGES if isinstance(stage, PytestStage) for folder in stage.folders),
     ),
     LONG_PYTEST_STAGE,
     AWS_STAGE,
@@ -158,4 +161,5 @@ STAGES: tuple[Stage, ...] = (
     KUBERNETES_STAGE,
     PKCS11_STAGE,
     KMIP_STAGE,
+    DATABASES_STAGE,
 )

@@ -1,0 +1,86 @@
+"""The rotation of standing passwords."""
+
+import pytest
+from database_servers import ENGINES, needs_databases
+from database_site import SECRET, Shop
+
+from local_federation import wait_for
+
+pytestmark = needs_databases
+
+
+@pytest.fixture(scope="module", params=ENGINES)
+def database(request):
+    with request.param() as running:
+        yield running
+
+
+@pytest.fixture
+def shop(vault_site, database):
+    with Shop(vault_site, database) as made:
+        yield made
+
+
+def test_no_login_fails_during_twenty_rotations_by_two_programs_that_die(shop):
+    rotation = shop.rotation("2s")
+    programs = [shop.program(rotations=[rotation]).start() for _ in range(2)]
+    shop.await_version(1)
+    seen = {}
+
+    def has_seen_twenty_rotations():
+        version, login = shop.secret()
+        assert shop.accepts(login), f"version {version} does not work"
+        if version not in seen and version % 5 == 0:
+            programs[version % 2].kill()
+            programs[version % 2].start()
+        seen[version] = login
+        return version > 20
+
+    for _ in range(3000):
+        if has_seen_twenty_rotations():
+            break
+    assert max(seen) > 20
+    for program in programs:
+        program.kill()
+    assert all(login["username"] == rotation["accounts"][(version - 1) % 2] for version, login in seen.items())
+    assert len({login["password"] for login in seen.values()}) == len(seen)
+    assert not any(shop.accepts(login) for version, login in seen.items() if version < max(seen) - 1)
+    assert not any(login["password"] in program.log() for login in seen.values() for program in programs)
+
+
+def test_a_password_that_fails_its_test_stays_pending_until_a_successor_finishes_it(shop, database):
+    rotation = shop.rotation("1h")
+    database.set_locked(rotation["accounts"][0], True)
+    first = shop.program(rotations=[rotation]).start()
+    wait_for("the rotation fails", lambda: first.metric("failing_rotations") == 1)
+    assert first.get("/healthz/rotations")[0] == 503
+    first.kill()
+    pending = shop.secret(".pending")[1]
+    assert shop.secret()[0] == 0
+
+    database.set_locked(rotation["accounts"][0], False)
+    shop.program(rotations=[rotation]).start()
+    login = shop.await_version(1)
+    assert login == {"username": pending["username"], "password": pending["password"]} and shop.accepts(login)
+    wait_for("nothing is pending", lambda: shop.secret(".pending")[1] == {})
+
+
+def test_a_rotation_on_demand_keeps_the_login_before_it_and_other_fields(shop):
+    shop.caller.post("secret/data/shop/db", {"data": {"host": "db.example", "port": 5432}}).ok()
+    program = shop.program(rotations=[shop.rotation("30d")]).start()
+    logins = [shop.await_version(2)]
+    for version in (3, 4):
+        assert f"version {version} of {SECRET}" in program.run("--rotate", SECRET).text
+        logins.append(shop.await_version(version))
+    assert [shop.accepts(login) for login in logins] == [False, True, True]
+    assert (logins[-1]["host"], logins[-1]["port"]) == ("db.example", 5432)
+    misspelled = program.run("--rotate", "secret/shop/bd", check=False)
+    assert misspelled.code == 2 and f"did you mean '{SECRET}'" in misspelled.stderr
+
+
+def test_the_secret_of_another_account_is_not_overwritten(shop):
+    foreign = {"username": "billing", "password": "correct-horse"}
+    shop.caller.post("secret/data/shop/db", {"data": foreign}).ok()
+    program = shop.program(rotations=[shop.rotation("1s")]).start_until("neither of the rotation's accounts")
+    assert shop.secret() == (1, foreign)
+    assert "correct-horse" not in program.log()
