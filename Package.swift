@@ -208,6 +208,12 @@ let package = Package(
                 "Raft", "ServiceCore", "Sovereignty", "StrictJSON",
             ]),
         .target(
+            name: "LeaseOperations",
+            dependencies: [
+                "Audit", "Bytes", "Cluster", "DatabasePasswords", "KeyModel", "KeyReplication", "LoginOperations",
+                "MountOperations", "Raft", "ServiceCore", "Sovereignty",
+            ]),
+        .target(
             name: "TransitOperations",
             dependencies: [
                 "Audit", "Bytes", "KeyCrypto", "KeyModel", "KeyOperations", "KeyReplication", "MountOperations",
@@ -268,7 +274,7 @@ let package = Package(
                 "AuditOperations", "ComplianceOperations", "DrillOperations", "EpochOperations", "FederationOperations",
                 "RecoveryOperations", "ServiceCore", "Serving", "MetricsPort", "LoginOperations", "MountOperations",
                 "SecretOperations", "TransitOperations", nio, protobuf, deque,
-                "Transport",
+                "Transport", "LeaseOperations",
             ]),
         .target(
             name: "HTTPFormats", dependencies: ["HTTPServer", "StrictJSON", "TimeFormats", "Transport", nio, nioHTTP1]),
@@ -289,7 +295,7 @@ let package = Package(
             dependencies: [
                 "AccessOperations", "Audit", "Bytes", "HTTPEndpoints", "HTTPFormats", "HTTPServer", "Identity",
                 "KeyCrypto", "KeyModel", "KeyOperations", "KeyReplication", "LoginOperations", "MountOperations",
-                "SecretOperations",
+                "SecretOperations", "LeaseOperations",
                 "ServiceCore", "Serving", "Sovereignty", "StrictJSON", "TimeFormats", "TransitOperations", "Transport",
                 nio, nioHTTP1,
             ]),
@@ -424,7 +430,7 @@ let package = Package(
                 "FederationOperations", "ServiceCore", "Transport", nio, nioHPACK, nioSSL, protobuf, "RequestSigning",
                 "StrictJSON", "AWSKMS", "HTTPFormats", "Serving", "KeyOperations", nioHTTP1, "HTTPServer", "VaultAPI",
                 "LoginOperations", "MountOperations", "SecretOperations", "TransitOperations", "Sovereignty",
-                "VaultMigration", nioEmbedded, "KubernetesRewrite", "KubernetesStorage",
+                "VaultMigration", "LeaseOperations", nioEmbedded, "KubernetesRewrite", "KubernetesStorage",
                 asn1,
                 "KMIPClient", "TTLV", "KMIP",
                 "NodeEndpoints",
@@ -443,7 +449,7 @@ let package = Package(
         .executableTarget(
             name: "clavigerd",
             dependencies: [
-                "MetricsPort", "KMIP", "CTLSChains",
+                "MetricsPort", "KMIP", "CTLSChains", "LeaseOperations",
                 "CPlatform", "Bytes", "Addressing", "Files", "UnaryGRPC", "Raft", "KeyModel", "Telemetry",
                 "ProgramSupport", "Wire", "KeyCrypto", "Audit", "Topology", "Identity", "Storage", "Peering",
                 "Cluster", "KeyReplication", "KeyOperations", "NodeEndpoints", "Enrollment", "Sealing", "SealControl",
@@ -534,6 +540,7 @@ let package = Package(
             dependencies: ["ProgramSupport", "Backup", "Compliance", "Telemetry", "Topology", arguments]),
         .testTarget(name: "WireTests", dependencies: ["Bytes", "Raft", "Wire"]),
         .testTarget(name: "KeyCryptoTests", dependencies: ["Bytes", "KeyCrypto", "TestSupport", crypto]),
+        .testTarget(name: "DatabasePasswordsTests", dependencies: ["Bytes", "DatabasePasswords"]),
         .testTarget(name: "StreamEncryptionTests", dependencies: ["Bytes", "StreamEncryption", "TestSupport"]),
         .testTarget(
             name: "SealingTests",
@@ -584,7 +591,7 @@ let package = Package(
                 "Cluster", "KeyReplication", "KeyOperations", "TestSupport", "Identity", "Compliance", "SQLite",
                 "Backup", "AccessOperations", "AuditOperations", "ComplianceOperations", "EpochOperations",
                 "FederationOperations", "LoginOperations", "RecoveryOperations", "ServiceCore", "InMemoryTables",
-                "DrillOperations", logging,
+                "DrillOperations", "LeaseOperations", "MountOperations", logging,
             ]),
         .testTarget(
             name: "NodeEndpointsTests",
@@ -670,7 +677,7 @@ let rooms: KeyValuePairs = [
         "DrillOperations",
         "AccessOperations", "AuditOperations", "ComplianceOperations", "EpochOperations", "FederationOperations",
         "KeyOperations", "LoginOperations", "MountOperations", "RecoveryOperations", "SecretOperations", "ServiceCore",
-        "TransitOperations",
+        "TransitOperations", "LeaseOperations",
     ],
     "Sources/Protocols": [
         "Administration", "CConsoleFiles", "ConsoleServer", "CPKCS11Module", "PKCS11Daemon",

@@ -571,3 +571,17 @@ tests:
         exp_samples:
           - {labels: '{alertname="ClavigerHealthFailure"}', value: 1}
           - {labels: '{alertname="ClavigerLeaseRunningOut"}', value: 1}
+  - name: claviger-database is down for six minutes, and one holder never hears of the removals
+    interval: 1m
+    input_series:
+      - {series: 'up{job="claviger",instance="a"}', values: 1x25}
+      - {series: 'claviger_leases_overdue{job="claviger",instance="a",placement="eu"}', values: 0x9 3x5 0x9}
+      - {series: 'claviger_leases_overdue{job="claviger",instance="b",placement="eu"}', values: 0x9 3x15}
+      - {series: 'claviger_leases_overdue{job="claviger",instance="a",placement="us"}', values: 0x25}
+    promql_expr_test:
+      - {expr: 'ALERTS{alertstate="firing"}', eval_time: 11m, exp_samples: []}
+      - expr: group by (alertname, placement) (ALERTS{alertstate="firing"})
+        eval_time: 13m
+        exp_samples:
+          - {labels: '{alertname="ClavigerLeasesOverdue",placement="eu"}', value: 1}
+      - {expr: ALERTS, eval_time: 18m, exp_samples: []}

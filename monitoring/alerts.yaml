@@ -332,6 +332,15 @@ groups:
           reason: A lease is renewed after a tenth, and the copy stops at its end. One holder that lags does not count.
           action: Run claviger subscription list. Repair the link, or re-encrypt the data before the lease ends.
 
+      - alert: ClavigerLeasesOverdue
+        expr: min by (job, placement) (claviger_leases_overdue) > 0
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "Database accounts of placement {{ $labels.placement }} outlive their leases"
+          reason: An ended lease's password may work until its account is removed. One holder that lags does not count.
+          action: Run claviger lease list. Start claviger-database, or repair its way to the database.
+
       - alert: ClavigerPrincipalFlagged
         expr: max by (job, group) (claviger_anomaly_flagged_principals) > 0
         labels: {severity: warning}

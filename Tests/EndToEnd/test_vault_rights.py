@@ -224,7 +224,7 @@ def test_a_mount_that_cannot_be_is_refused_with_the_reason(vault):
         ("x%20y", KV, "letters, digits"),
         ("x" * 129, KV, "1 to 128"),
         ("x", {"type": "kv"}, "only version 2"),
-        ("x", {"type": "pki"}, "kv-v2 and transit"),
+        ("x", {"type": "pki"}, "kv-v2, transit and database"),
         ("x", {**KV, "description": "x" * 1025}, "1024 bytes"),
         ("x", {**KV, "config": {"audit_non_hmac_request_keys": ["a"]}}, "not supported"),
     ]:

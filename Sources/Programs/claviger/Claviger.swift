@@ -19,7 +19,7 @@ struct Claviger: AsyncParsableCommand {
             ConsoleCommand.self, PlacementCommand.self, KeyCommand.self, AliasCommand.self, SecretsCommand.self,
         ] + CryptoCommands.all + [PolicyCommand.self] + AccessCommands.all + [
             CredentialCommand.self, LoginCommand.self, ProxyCommand.self, MigrateCommand.self, KubernetesCommand.self,
-            KMIPCommand.self,
+            KMIPCommand.self, LeaseCommand.self, DatabaseCommand.self,
             PartnerCommand.self, PublicationCommand.self, SubscriptionCommand.self,
             NodeCommand.self, SealCommand.self, LeadershipCommand.self, DoctorCommand.self, DrillCommand.self,
             PKCS11Command.self,

@@ -2,6 +2,7 @@ import AccessOperations
 import EpochOperations
 import FederationOperations
 import KeyOperations
+import LeaseOperations
 import Logging
 import LoginOperations
 import MountOperations
@@ -67,6 +68,13 @@ extension Node {
             LoginHandler(service: LoginService(core: core, trustDomain: trustDomain)),
             BindingHandler(service: BindingService(core: core, trustDomain: trustDomain)),
             PartnerHandler(service: PartnerService(core: core, trustDomain: trustDomain) { admission.inForce.bundle }),
+        ]
+    }
+
+    static func leaseHandlers(_ settings: NodeSettings, core: NodeCore) -> [any NativeHandler] {
+        [
+            LeaseHandler(service: LeaseService(core: core, trustDomain: settings.topology.trustDomain)),
+            DatabaseHandler(service: DatabaseService(core: core)),
         ]
     }
 

@@ -5,6 +5,7 @@ import FederationOperations
 import Files
 import KeyModel
 import KeyReplication
+import LeaseOperations
 import MetricsPort
 import NodeEndpoints
 import Raft
@@ -179,6 +180,7 @@ extension Node {
             if runtime.view.resourceCount(of: .secretSchedule) > 0 {
                 facts.overdueSchedules = runtime.view.overdueScheduleCount(now: Self.wallClock())
             }
+            facts.overdueLeases = runtime.view.overdueLeases(at: Self.wallClock())
             facts.partners = PartnerFacts.all(
                 in: runtime.view, rule: record.placement, revocations: core.access.revocations, now: Self.wallClock())
         }

@@ -7,6 +7,7 @@ import Files
 import KeyModel
 import KeyOperations
 import KeyReplication
+import LeaseOperations
 import MetricsPort
 import NodeEndpoints
 import Peering
@@ -67,6 +68,7 @@ extension Node {
         seals.register(in: metrics)
         registerCertificateMetrics()
         registerPlacementMetrics()
+        registerLeaseMetrics()
         registerHealthMetric()
         registerHeldReplyMetrics()
     }
@@ -122,6 +124,24 @@ extension Node {
                     let labels: MetricLabels = ["group": "\(runtime.group.rawValue)", "scope": $0.rawValue]
                     return MetricSample(Double(runtime.throttled[$0] ?? 0), labels)
                 }
+            }
+        }
+    }
+
+    private func registerLeaseMetrics() {
+        let placements = placements
+        metrics.observe(MetricName.leases, help: "Leases of database accounts.") {
+            placements.all.flatMap { runtime in
+                AccountLease.State.allCases.map { state in
+                    let labels: MetricLabels = ["placement": runtime.name.rawValue, "state": state.rawValue]
+                    return MetricSample(Double(runtime.view.resourceCount(of: state.kind)), labels)
+                }
+            }
+        }
+        metrics.observe(MetricName.leasesOverdue, help: "Leases that ended over a minute ago and keep their account.") {
+            placements.all.map { runtime in
+                let count = runtime.view.overdueLeases(at: Self.wallClock()) ?? 0
+                return MetricSample(Double(count), ["placement": runtime.name.rawValue])
             }
         }
     }

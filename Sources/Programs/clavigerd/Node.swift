@@ -100,6 +100,7 @@ final class Node: Sendable {
         var handlers = Self.keyHandlers(keys, core: core) + backups.handlers + auditing.handlers + compliance.handlers
         handlers += [drills.handler, CertificateHandler(federation: federation, admission: admission)]
         handlers += Self.callerHandlers(settings, core: core, admission: admission)
+        handlers += Self.leaseHandlers(settings, core: core)
         handlers.append(
             Self.federationHandler(
                 settings, federation: federation, runner: runner, certificateEnd: certificateEnd, reporter: reporter))

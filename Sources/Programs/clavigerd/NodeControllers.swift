@@ -3,6 +3,7 @@ import FederationOperations
 import KeyCrypto
 import KeyModel
 import KeyOperations
+import LeaseOperations
 import Logging
 import LoginOperations
 import Peering
@@ -22,6 +23,7 @@ struct NodeControllers: Sendable {
     let lifecycle: LifecycleController
     let tokens: TokenSweeper
     let schedules: SecretScheduler
+    let leases: LeaseSweeper
     let hints: LeaderHints
     /// Runs apart from the others: a node needs it to join.
     let addresses: AddressBook
@@ -45,6 +47,9 @@ struct NodeControllers: Sendable {
             core: core, trustDomain: settings.topology.trustDomain,
             observe: Self.reporter("token sweeper", to: logger, core.failures))
         schedules = SecretScheduler(core: core, observe: Self.reporter("secret scheduler", to: logger, core.failures))
+        leases = LeaseSweeper(
+            core: core, trustDomain: settings.topology.trustDomain,
+            observe: Self.reporter("lease sweeper", to: logger, core.failures))
         placements = PlacementController(core: core) { placement in
             logger.notice("replica and epoch keys wiped", metadata: [LogKey.placement: "\(placement)"])
         } observe: { problem in
@@ -110,6 +115,7 @@ struct NodeControllers: Sendable {
             group.addTask { await lifecycle.run() }
             group.addTask { await tokens.run() }
             group.addTask { await schedules.run() }
+            group.addTask { await leases.run() }
             group.addTask { await hints.run() }
             group.addTask { await core.recorder.recordRepeats() }
             group.addTask { await changes.run(on: core.cluster) }

@@ -89,6 +89,12 @@ static const console_file files[] = {
     {"keys/words.js", (const unsigned char[]){
 #embed "Web/keys/words.js" suffix(, 0)
     }},
+    {"leases/databases.js", (const unsigned char[]){
+#embed "Web/leases/databases.js" suffix(, 0)
+    }},
+    {"leases/list.js", (const unsigned char[]){
+#embed "Web/leases/list.js" suffix(, 0)
+    }},
     {"lib/api.js", (const unsigned char[]){
 #embed "Web/lib/api.js" suffix(, 0)
     }},
@@ -160,6 +166,9 @@ static const console_file files[] = {
     }},
     {"pages/keys.js", (const unsigned char[]){
 #embed "Web/pages/keys.js" suffix(, 0)
+    }},
+    {"pages/leases.js", (const unsigned char[]){
+#embed "Web/pages/leases.js" suffix(, 0)
     }},
     {"pages/map.js", (const unsigned char[]){
 #embed "Web/pages/map.js" suffix(, 0)

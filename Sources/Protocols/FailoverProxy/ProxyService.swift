@@ -106,7 +106,8 @@ package final class ProxyService: HTTPService {
                 continue
             }
             guard let response = try? await api.send(head, body: body, to: nodes[index]) else { continue }
-            guard response.status.code >= 500 else { return response }
+            let isFinal = response.headers.contains(name: VaultWire.finalHeader)
+            guard response.status.code >= 500, !isFinal else { return response }
             lastFailure = response
         }
         // A node's own answer tells the cause, and has the id of its audit record.

@@ -13,6 +13,8 @@ package struct VaultError: Error, Hashable, Sendable {
     package var messages: [String]
     /// Seconds. Every answer with status 429 has the header.
     package var retryAfter: UInt64?
+    /// Whether every holder would fail in the same way, so that a proxy must not try the next one.
+    package var isFinal = false
 
     package init(_ status: HTTPResponseStatus, messages: [String]) {
         self.status = status
@@ -60,6 +62,7 @@ package struct VaultError: Error, Hashable, Sendable {
     package func response() -> HTTPResponse {
         let errors = messages.map { JSON.string(Self.withoutTokens($0)) }
         var response = VaultWire.response(JSON(["errors": .array(errors)]), status: status)
+        if isFinal { response.headers.add(name: VaultWire.finalHeader, value: "true") }
         if let retryAfter { response.headers.add(name: "Retry-After", value: "\(retryAfter)") }
         return response
     }

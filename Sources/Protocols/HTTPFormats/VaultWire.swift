@@ -11,6 +11,8 @@ package enum VaultWire {
     package static let idempotencyHeader = "Idempotency-Key"
     /// `claviger proxy` names its placement here. Its machine may be outside the jurisdictions of any other one.
     package static let proxyHeader = "Claviger-Proxy-Placement"
+    /// Marks an error of status 500 or above that another holder would answer too.
+    package static let finalHeader = "Claviger-Final"
     package static let maximumBodyBytes = 2 << 20
     /// The limit for a request without a token.
     package static let maximumAnonymousBodyBytes = 64 << 10

@@ -44,6 +44,7 @@ package final class VaultEndpoint: HTTPService {
     private let fixedRoutes: RouteTable
     private let secretRoutes: RouteTable
     private let transitRoutes: RouteTable
+    private let databaseRoutes: RouteTable
     private let limit = ConcurrencyLimit(total: 512, reserve: ConcurrencyLimit.Reserve(perOwner: 8, total: 768))
     /// A flood of logins leaves room for callers with a token.
     private let anonymousLimit = ConcurrencyLimit(total: 256)
@@ -55,9 +56,10 @@ package final class VaultEndpoint: HTTPService {
     ) {
         self.runner = runner
         services = VaultServices(core: core, keys: keys, node: node, failures: failures)
-        fixedRoutes = RouteTable(VaultRoute.auth + VaultRoute.system, runner: runner)
+        fixedRoutes = RouteTable(VaultRoute.auth + VaultRoute.system + VaultRoute.leases, runner: runner)
         secretRoutes = RouteTable(VaultRoute.secrets, runner: runner)
         transitRoutes = RouteTable(VaultRoute.transit, runner: runner)
+        databaseRoutes = RouteTable(VaultRoute.databases, runner: runner)
     }
 
     /// A node that does not serve the token's placement refuses here, so that it never takes in the body.
@@ -152,16 +154,32 @@ package final class VaultEndpoint: HTTPService {
                 try services.mounts.mount(holding: target.path, of: caller.tenant, at: caller.runtime)
             }
             guard let mount else { return .unknownMount }
-            table = mount.engine == .secrets ? secretRoutes : transitRoutes
+            table = routes(of: mount.engine)
             segments = segments.dropFirst(mount.path.utf8.count { $0 == UInt8(ascii: "/") } + 1)
         }
         switch table.lookUp(target.method, segments) {
         case .found(let match): return .route(match, mount)
         case .otherMethod: throw .unsupportedMethod
         case .noPath:
+            if mount?.engine == .database { throw Self.noRouteOfDatabases(target.path) }
             guard let mount, mount.engine == .secrets else { throw .noRoute(target.path) }
             return .answer(Self.pathOfVersionOne(in: mount))
         }
+    }
+
+    private func routes(of engine: Mount.Engine) -> RouteTable {
+        switch engine {
+        case .secrets: secretRoutes
+        case .transit: transitRoutes
+        case .database: databaseRoutes
+        }
+    }
+
+    /// Vault's clients configure connections and roles in the mount.
+    private static func noRouteOfDatabases(_ path: String) -> VaultError {
+        var error = VaultError.noRoute(path)
+        error.messages.append("this mount has only creds/ROLE: databases and roles are in claviger-database's file")
+        return error
     }
 
     /// Clients that take a mount for KV version 1 show this warning.

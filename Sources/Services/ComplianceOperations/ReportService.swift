@@ -92,6 +92,7 @@ package final class ReportService: Sendable {
                     source.secrets = resources.compactMap { [now = source.now] in ReportedSecret($0, at: now) }
                     source.schedules = resources.compactMap { ReportedSchedule($0) }
                     source.secretRules = resources.compactMap { ReportedSecretRule($0) }
+                    source.addLeases(among: resources)
                     source.partners = Partner.all(among: resources)
                     source.subscriptions = image.subscriptions
                     if kind == .access { try source.addAccess(among: resources, kinds: self.core.resourceCatalog) }
@@ -263,6 +264,8 @@ extension ReportSource {
         loginRoles = loginRoles.filter { showsAll($0.tenant) }
         tokens = tokens.filter { showsAll($0.tenant) }
         bindings = bindings.filter { showsAll($0.binding.tenant) }
+        databases = databases.filter { showsAll($0.tenant) }
+        leases = leases.filter { showsAll($0.tenant) }
         let sharing = Set(keys.flatMap { $0.publications.map(\.partner) + [$0.origin?.partner].compactMap(\.self) })
         partners = partners.filter { sharing.contains($0.name) }
         subscriptions = subscriptions.filter { subscription in

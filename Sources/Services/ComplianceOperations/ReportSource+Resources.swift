@@ -28,6 +28,12 @@ extension ReportSource {
         }
     }
 
+    /// Adds the databases and the leases among the resources.
+    mutating func addLeases(among resources: [Resource]) {
+        databases = resources.compactMap { ReportedDatabase($0) }
+        leases = resources.compactMap { AccountLease(stored: $0) }
+    }
+
     private static func tokens(among resources: [Resource], kinds catalog: ResourceCatalog) throws(KMSError)
         -> [ReportedTokens]
     {

@@ -1,16 +1,20 @@
 package import KeyModel
 package import ServiceCore
 
-/// A name under which a tenant's secrets or keys appear in the Vault API.
+/// A name under which a tenant's secrets, keys or databases appear in the Vault API.
 package struct Mount: Hashable, Sendable {
     /// What a mount holds. The raw values are Vault's names of the types.
     package enum Engine: String, Hashable, Sendable, CaseIterable {
         case secrets = "kv"
         case transit
+        case database
     }
 
     /// The mounts that every tenant has. They have a row only after their settings were changed.
     package static let builtIn = [Mount(path: "secret", engine: .secrets), Mount(path: "transit", engine: .transit)]
+
+    /// Where clients expect the mount for databases. A tenant has it once a database is registered there.
+    package static let usualDatabasePath = "database"
 
     /// Without a slash at either end.
     package let path: String
@@ -70,7 +74,7 @@ package struct Mount: Hashable, Sendable {
 
 /// What the service of an engine contributes to the removal of a mount.
 package protocol MountContents: Sendable {
-    /// Whether the mount has no key, and no version that can be read.
+    /// Whether the mount has no key, no lease, and no version that can be read.
     func isEmpty(_ mount: Mount, of tenant: TenantName, at runtime: PlacementRuntime) throws(KMSError) -> Bool
 
     /// Destroys what an empty mount still holds. Each write calls `MountService.requireRemoval`.

@@ -80,6 +80,9 @@ extension MountService {
         case .secrets:
             let folder = AccessTarget(placement: runtime.name, tenant: tenant, secret: mount.path + "/")
             return core.access.allowsAny(of: ActionGroup.secrets.actions, within: folder, at: runtime, in: context)
+        case .database:
+            let folder = AccessTarget(placement: runtime.name, tenant: tenant, secret: mount.path + "/")
+            return core.access.allowsAny(of: Action.onDatabases, within: folder, at: runtime, in: context)
         case .transit:
             let keys = AccessTarget(placement: runtime.name, tenant: tenant)
             return core.access.allowsAny(of: Self.keyActions, within: keys, at: runtime, in: context)

@@ -16,7 +16,17 @@ extension MountService {
             guard let path = statement.secrets?.path?.text, !Self.withoutSecrets.contains(where: path.hasPrefix) else {
                 continue
             }
-            let folders = try secretFolders(of: statement.tenant, at: runtime)
+            let named = statement.actions.flatMap(\.actions)
+            let isAboutDatabases = named.contains { Action.onDatabases.contains($0) }
+            if isAboutDatabases {
+                let folders = try self.folders(of: .database, in: statement.tenant, at: runtime)
+                if let warning = Self.warning(aboutDatabases: statement, path: path, among: folders) {
+                    warnings.append(warning)
+                }
+            }
+            let isAboutSecrets = named.contains { $0.scope == .secret && !Action.onDatabases.contains($0) }
+            guard isAboutSecrets || !isAboutDatabases else { continue }
+            let folders = try self.folders(of: .secrets, in: statement.tenant, at: runtime)
             if let warning = Self.warning(about: statement, path: path, among: folders) { warnings.append(warning) }
         }
         return warnings
@@ -36,8 +46,23 @@ extension MountService {
         return statement.defect(ofFolderBelowMount: String(below[0]))?.sentence
     }
 
-    /// The paths of the mounts for secrets, each with a slash at its end. Nil stands for all tenants.
-    private func secretFolders(of tenant: TenantName?, at runtime: PlacementRuntime) throws(KMSError) -> Set<String> {
+    /// The policy comes before the first database, so the usual mount counts before it exists.
+    private static func warning(aboutDatabases statement: PolicyStatement, path: String, among folders: Set<String>)
+        -> String?
+    {
+        let literal = String(path.prefix { $0 != "*" })
+        let beginnings = folders.union([Mount.usualDatabasePath + "/"]).flatMap { [$0 + "creds/", $0 + "config/"] }
+        let fits = beginnings.contains { literal.hasPrefix($0) || literal != path && $0.hasPrefix(literal) }
+        guard !fits else { return nil }
+        return
+            "statement \(statement.id) selects \(path), which is no role and no database in a mount that exists now: "
+            + "their paths are MOUNT/creds/ROLE and MOUNT/config/NAME"
+    }
+
+    /// The paths of the mounts of an engine, each with a slash at its end. Nil stands for all tenants.
+    private func folders(of engine: Mount.Engine, in tenant: TenantName?, at runtime: PlacementRuntime)
+        throws(KMSError) -> Set<String>
+    {
         var found = Mount.builtIn
         if let tenant {
             found = try mounts(of: tenant, at: runtime)
@@ -49,7 +74,7 @@ extension MountService {
                 found += page.compactMap { row in row.value.mount.map { Mount(path: row.id.name, engine: $0.engine) } }
             } while page.count == Self.pageSize
         }
-        return Set(found.filter { $0.engine == .secrets }.map { $0.path + "/" })
+        return Set(found.filter { $0.engine == engine }.map { $0.path + "/" })
     }
 }
 

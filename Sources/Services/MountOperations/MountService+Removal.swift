@@ -103,7 +103,12 @@ extension MountService {
     }
 
     private static func notEmpty(_ mount: Mount) -> KMSError {
-        let held = mount.engine == .secrets ? "secrets that can be read" : "keys"
-        return KMSError(.invalidRequest, "the mount \(mount.path)/ still has \(held): delete them first")
+        let held =
+            switch mount.engine {
+            case .secrets: "secrets that can be read: delete"
+            case .transit: "keys: delete"
+            case .database: "leases: revoke"
+            }
+        return KMSError(.invalidRequest, "the mount \(mount.path)/ still has \(held) them first")
     }
 }

@@ -37,6 +37,20 @@ package struct MountService: Sendable {
         return current
     }
 
+    /// Makes the transaction add the mount unless the tenant has it. Of two such transactions of a tenant, one fails.
+    /// Throws `alreadyExists` if another mount is in the way. No right is checked.
+    package func ensure(
+        _ path: String, engine: Mount.Engine, of tenant: TenantName, in transaction: inout ResourceTransaction
+    ) throws(KMSError) {
+        try transaction.put(MountGuard(), tenant: tenant, name: MountGuard.name)
+        let present = try requireMount(holding: path, of: tenant, in: &transaction)
+        guard present?.path != path || present?.engine != engine else { return }
+        try Self.requireRoom(for: path, among: mounts(of: tenant, at: transaction.runtime))
+        var mount = Mount(path: path, engine: engine)
+        mount.createdAt = core.wallClock()
+        try transaction.put(MountRow(mount), tenant: tenant, name: path)
+    }
+
     /// All mounts of the tenant by their paths, as this replica has them. No right is checked.
     package func mounts(of tenant: TenantName, at runtime: PlacementRuntime) throws(KMSError) -> [Mount] {
         let table = ResourceTable(of: runtime, at: core)

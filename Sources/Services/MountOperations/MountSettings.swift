@@ -1,14 +1,14 @@
 package import KeyModel
 import Sovereignty
 
-/// What clients write about a mount and expect to read back. None of it changes how Claviger serves the mount.
+/// What clients write about a mount and expect to read back. Only the maximum lease time has an effect.
 package struct MountSettings: Hashable, Sendable {
     private static let longestDescription = 1024
     private static let maximumOptions = 16
     private static let longestOption = 128
 
     package var description: String
-    /// Zero stands for the default. Neither engine gives out leases.
+    /// Zero stands for the default. Only a mount for databases gives out leases, and its roles have their own default.
     package var defaultLeaseSeconds: Int64 = 0
     package var maximumLeaseSeconds: Int64 = 0
     package var isLocal = false

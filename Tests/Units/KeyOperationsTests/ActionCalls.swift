@@ -172,6 +172,8 @@ struct ActionCalls: Sendable {
         case .readSecret, .createSecret, .updateSecret, .deleteSecret, .destroySecret, .describeSecret, .listSecrets,
             .configureSecret, .manageMounts, .createSecretId, .scheduleSecret, .manageSecretRules, .login, .useToken:
             []
+        // Statements select these by paths too. LeaseTests has their calls.
+        case .createLease, .listLeases, .revokeLease, .serveDatabase: []
         case .publishKey, .revokePublication, .subscribeKey: [rowOfPublications(action)]
         // No policy decides a pull.
         case .pullKeys: []

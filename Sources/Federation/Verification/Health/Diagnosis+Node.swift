@@ -20,6 +20,7 @@ extension Diagnosis {
             if let backups = placement.backups { examine(backups, of: placement.name, now: now) }
             if let held = placement.heldDestructions { examine(heldDestructions: held, of: placement.name) }
             if let overdue = placement.overdueSchedules { examine(overdueSchedules: overdue, of: placement.name) }
+            if let overdue = placement.overdueLeases { examine(overdueLeases: overdue, of: placement.name) }
             for partner in placement.partners { examine(partner, of: placement.name, now: now) }
         }
         if let problem = node.certificateProblem {
@@ -128,6 +129,14 @@ extension Diagnosis {
                 advice: "send calls to another holder", placement: name)
         case .refuses(let reason): add(.warning, .serving, node, reason, advice: Self.askDoctor, placement: name)
         }
+    }
+
+    private mutating func examine(overdueLeases count: Int, of name: String) {
+        let leases = count == 0 ? "no lease" : count == 1 ? "1 lease" : "\(count) leases"
+        add(
+            count == 0 ? .ok : .warning, .lease, name, "the removal of a database account is overdue for \(leases)",
+            advice: "check that claviger-database runs and reaches its database, because the passwords may still "
+                + "work; 'claviger lease list' shows the accounts", placement: name)
     }
 
     private mutating func examine(heldDestructions count: Int, of name: String) {

@@ -22,11 +22,11 @@ package struct Diagnosis: Equatable, Sendable {
     /// What was looked at.
     package enum Check: String, Encodable, Sendable, CaseIterable {
         case node, membership, version, clock, disk, certificate, limits, seal, audit, export, kmip
-        case quorum, history, serving, restore, backup, shares, destruction, schedule, partner, loss
+        case quorum, history, serving, restore, backup, shares, destruction, schedule, lease, partner, loss
 
         /// Whether it judges a placement's rows, so that all holders report the same.
         package var isAboutPlacement: Bool {
-            [.restore, .backup, .shares, .destruction, .schedule, .partner].contains(self)
+            [.restore, .backup, .shares, .destruction, .schedule, .lease, .partner].contains(self)
         }
 
         /// Whether it says no more about a placement than how its replicas are. The others judge its contents.

@@ -77,6 +77,8 @@ package struct NodeFacts: Sendable {
         package var heldDestructions: Int?
         /// How many schedules of secrets are overdue. Nil without schedules, and while the rows are not confirmed.
         package var overdueSchedules: Int?
+        /// How many leases ended long ago and still have their database account. Nil without databases.
+        package var overdueLeases: Int?
         /// Also those that were removed while keys still concern them. Empty while the rows are not confirmed.
         package var partners: [PartnerFacts] = []
 

@@ -4,7 +4,7 @@ import KeyModel
 extension Assessment {
     var accessTables: [Report.Table] {
         [roles, statements, grantList, limits, principals, rights, uses, credentials]
-            + [secretRights, loginRoles, issuedTokens, kmipBindings, partnerAuthorities]
+            + [secretRights, loginRoles, issuedTokens, databaseRoles, leaseList, kmipBindings, partnerAuthorities]
     }
 
     var namedStatements: [(name: String, statement: PolicyStatement)] {

@@ -5,7 +5,7 @@ import Sovereignty
 extension Assessment {
     var residencyTables: [Report.Table] {
         [rule, holders, formerHolders, epochKeys, destinations, shares, locations] + copyTables
-            + partnerTables + [secretLocations, seals]
+            + partnerTables + [secretLocations, databaseList, seals]
     }
 
     private var rule: Report.Table {

@@ -43,6 +43,8 @@ package struct ReportSource: Sendable {
     package var loginRoles: [ReportedLoginRole] = []
     package var tokens: [ReportedTokens] = []
     package var bindings: [ReportedBinding] = []
+    package var databases: [ReportedDatabase] = []
+    package var leases: [AccountLease] = []
     package var partners: [Partner] = []
     package var subscriptions: [Subscription] = []
     /// By node. A holder that has not told its seals is absent.

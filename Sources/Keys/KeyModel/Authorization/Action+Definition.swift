@@ -82,6 +82,8 @@ extension Action {
         case .readSecret, .createSecret, .updateSecret, .deleteSecret, .describeSecret, .listSecrets, .configureSecret:
             .init(level: 5, .secret, in: [.secrets])
         case .destroySecret: .init(level: 5, .secret, in: [.secrets], forbiddenWith: [.deleteSecret])
+        // The group `secrets` lacks these, because a statement for all secrets would also give out database accounts.
+        case .createLease, .listLeases, .revokeLease, .serveDatabase: .init(level: 5, .secret, in: [])
         case .manageMounts, .createSecretId: .init(level: 5, .tenant, in: [])
         case .scheduleSecret: .init(level: 5, .secret, in: [])
         case .manageSecretRules: .init(level: 5, .tenant, in: [])

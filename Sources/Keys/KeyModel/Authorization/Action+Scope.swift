@@ -9,7 +9,7 @@ extension Action {
         case filtered
         /// Everything within what the call names. A forbid for any part of it refuses the call.
         case covering
-        /// One secret by its path, or a folder of secrets.
+        /// One secret, role or database by its path, or a folder of them.
         case secret
         /// A tenant as a whole, whatever its keys and secrets.
         case tenant
@@ -47,8 +47,9 @@ extension AccessRequest {
         switch action.scope {
         case .filtered, .covering: return action.scope
         case .secret where target.secret.map(PathPattern.isFolder) == true:
+            if action == .listSecrets || action == .listLeases { return .filtered }
             // The settings of a mount tell nothing about any one secret, while a change of them affects all.
-            return action == .listSecrets ? .filtered : action == .describeSecret ? nil : .covering
+            return action == .describeSecret ? nil : .covering
         default: return nil
         }
     }

@@ -20,12 +20,16 @@ package enum Action: String, Hashable, Sendable, CaseIterable {
     case login, useToken
     case releaseKey
     case publishKey, revokePublication, subscribeKey, pullKeys
+    case createLease, listLeases, revokeLease, serveDatabase
 
     /// The actions that policies decide. The others only name calls in audit records.
     package static let decidedByPolicies = allCases.filter { $0.scope != .ownIdentity }
 
     /// What a grant can name: the uses of a key.
     static let grantable = ActionGroup.use.actions.filter { $0 != .generateRandom } + [.describeKey]
+
+    /// The actions on the paths of a mount for databases.
+    package static let onDatabases: [Action] = [.createLease, .listLeases, .revokeLease, .serveDatabase]
 
     /// All that a policy or a grant can allow the principals of a partner.
     package static let openToPartners = ActionGroup.use.actions + [.describeKey]

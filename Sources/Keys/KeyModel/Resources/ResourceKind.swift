@@ -43,6 +43,11 @@ package struct ResourceKind: Hashable, Sendable {
         ResourceKind(37, "object-id", level: 5, [.backedUp, .restoredWithTenant, .inMemory, .attachedToKey]),
         ResourceKind(38, "key-certificate", level: 5, [.backedUp, .restoredWithTenant, .inMemory, .attachedToKey]),
         ResourceKind(41, "subscription", level: 5, [.backedUp, .inMemory]),
+        ResourceKind(42, "database", level: 5, [.backedUp, .inMemory]),
+        ResourceKind(43, "pending-lease", level: 5, [.inMemory]),
+        ResourceKind(44, "lease", level: 5, [.backedUp, .inMemory, .blocksRemoval]),
+        ResourceKind(45, "ended-lease", level: 5, [.backedUp, .inMemory, .blocksRemoval]),
+        ResourceKind(46, "lease-renewal", level: 5, [.backedUp, .inMemory]),
     ]
 
     /// How replication treats the resources of a kind.

@@ -108,6 +108,7 @@ extension KeyStateMachine {
         for epoch in table.epochsInUse() where epoch.state == .pending { _ = try retireEpoch(epoch.number, in: &table) }
         if origin.isRecovery {
             noteRecovery(in: &table)
+            forgetPendingLeases(in: &table)
             noteRecoveryOfPartners(now: min(table.clock(), Milliseconds.latest), in: &table)
         }
         guard let stage = opening.firstStage, present.restoreRefusal == nil else { return }

@@ -1,6 +1,13 @@
 import KeyModel
 
 extension AuditLine {
+    /// Whether the record is of a write to leases, and to nothing else.
+    var changesOnlyLeases: Bool {
+        let kinds: [Substring] = ["pending-lease", "lease", "ended-lease", "lease-renewal"]
+        let notes = effect.split(separator: ";").dropFirst().map { $0.split(separator: " ") }
+        return changesResources && !notes.isEmpty && notes.allSatisfy { $0.count > 1 && kinds.contains($0[1]) }
+    }
+
     /// Whether the loss of this write concerns nobody, as that of a login. Thousands of such writes would hide the
     /// others in the list.
     ///
@@ -11,6 +18,11 @@ extension AuditLine {
         if action == Action.pullKeys.rawValue { return !effect.contains("delivered versions ") }
         let notes = effect.split(separator: ";").dropFirst().map { $0.split(separator: " ") }
         guard changesResources, !notes.isEmpty else { return false }
+        if changesOnlyLeases {
+            // The leader ends a lease again for the same cause, and claviger-database repeats its work by itself.
+            let endsActiveLease = notes.contains { $0.starts(with: ["delete", "lease"]) }
+            return !endsActiveLease || principal.hasPrefix("node/")
+        }
         return notes.allSatisfy { words in
             guard words.count > 1, let kind = ResourceCatalog.shipped.kind(named: String(words[1])) else {
                 return false

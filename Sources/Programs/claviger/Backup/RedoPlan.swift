@@ -57,6 +57,8 @@ enum RedoPlan {
 
     /// What a person must see to, since no redo does.
     static func note(on line: AuditLine) -> String? {
+        // Without its lease, an account is removed like that of an ended one.
+        guard !line.changesOnlyLeases else { return nil }
         guard !line.changesResources else { return note(onResources: line.effect) }
         return switch line.action {
         case "cancelDestruction": "CANCEL AGAIN if the version is still scheduled, or it will be destroyed"

@@ -9,6 +9,7 @@ export const pages = [
   { name: "map", title: "Map", load: () => import("./pages/map.js") },
   { name: "keys", title: "Keys", load: () => import("./pages/keys.js") },
   { name: "secrets", title: "Secrets", load: () => import("./pages/secrets.js") },
+  { name: "leases", title: "Leases", load: () => import("./pages/leases.js") },
   { name: "access", title: "Access", load: () => import("./pages/access.js") },
   { name: "partners", title: "Partners", load: () => import("./pages/partners.js") },
   { name: "approvals", title: "Approvals", load: () => import("./pages/approvals.js") },

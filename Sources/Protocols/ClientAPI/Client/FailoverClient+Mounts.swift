@@ -10,7 +10,7 @@ package enum MountMethod: String, CaseIterable, Sendable {
 }
 
 extension FailoverClient {
-    /// Adds a mount to `placement/tenant`. The engine is `kv` or `transit`.
+    /// Adds a mount to `placement/tenant`. The engine is `kv`, `transit` or `database`.
     @discardableResult
     package func addMount(_ path: String, engine: String, description: String = "", in scope: String)
         async throws(ClientError) -> Claviger_V1_AddMountResponse

@@ -5,6 +5,7 @@ extension Route {
         MapRoutes.all,
         KeyRoutes.all,
         SecretRoutes.all,
+        LeaseRoutes.all,
         AccessRoutes.all,
         PartnerRoutes.all,
         ApprovalRoutes.all,

@@ -27,7 +27,7 @@ package struct MountHandler: NativeHandler {
     {
         let (placement, tenant) = try Self.parts(ofScope: request.scope)
         guard let engine = Mount.Engine(rawValue: request.engine) else {
-            throw KMSError(.invalidRequest, "the engine of a mount is kv or transit")
+            throw KMSError(.invalidRequest, "the engine of a mount is kv, transit or database")
         }
         let written = try await service.add(
             request.path, engine: engine, settings: MountSettings(description: request.description_p), to: tenant,

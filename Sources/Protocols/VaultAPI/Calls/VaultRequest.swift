@@ -164,7 +164,7 @@ extension VaultReply {
         switch content {
         case .none, .wrapInfo, .bare: false
         case .data(let data): status == .ok || data["batch_results"] != nil
-        case .repeatedData, .auth: status == .ok
+        case .repeatedData, .auth, .lease: status == .ok
         }
     }
 }

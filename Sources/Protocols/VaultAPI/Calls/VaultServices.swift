@@ -2,6 +2,7 @@ import HTTPEndpoints
 import HTTPFormats
 import KeyModel
 import KeyOperations
+import LeaseOperations
 import LoginOperations
 import MountOperations
 import SecretOperations
@@ -17,6 +18,8 @@ final class VaultServices: Sendable {
     let mounts: MountService
     let secrets: SecretService
     let transit: TransitService
+    let leases: LeaseService
+    let databases: DatabaseService
     let node: VaultEndpoint.NodeDescription
     /// For callers who have not proved who they are.
     let quorumReads: SharedQuorumReads
@@ -32,6 +35,8 @@ final class VaultServices: Sendable {
         mounts = MountService(core: core)
         secrets = SecretService(core: core)
         transit = TransitService(core: core, keys: keys)
+        leases = LeaseService(core: core, trustDomain: node.trustDomain)
+        databases = DatabaseService(core: core)
         quorumReads = SharedQuorumReads(core: core)
     }
 

@@ -54,6 +54,8 @@ enum Capability: String, CaseIterable {
         case "sys/capabilities-self", "sys/wrapping/unwrap", "sys/wrapping/lookup", "sys/wrapping/wrap",
             "auth/token/renew-self", "auth/token/revoke-self", "auth/token/create":
             return [.update: []]
+        // The path of each lease decides, which these paths do not name.
+        case "sys/leases/lookup", "sys/leases/renew", "sys/leases/revoke": return [.update: []]
         default: break
         }
         if path.starts(with: ["sys", "mounts"]) {

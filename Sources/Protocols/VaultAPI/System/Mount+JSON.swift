@@ -49,6 +49,7 @@ extension Mount {
     private var options: JSON {
         var all = settings.options
         if engine == .secrets { all["version"] = "2" }
-        return all.isEmpty ? .null : .object(all.sorted { $0.key < $1.key }.map { ($0.key, .string($0.value)) })
+        let isNull = all.isEmpty && engine != .database
+        return isNull ? .null : .object(all.sorted { $0.key < $1.key }.map { ($0.key, .string($0.value)) })
     }
 }

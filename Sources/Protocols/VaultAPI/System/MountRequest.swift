@@ -37,7 +37,7 @@ struct MountRequest {
         let request = try MountRequest(fields, config: fields.object("config") ?? VaultParameters(query: []))
         let type = try fields.requiredText("type")
         guard let engine = type == "kv-v2" ? .secrets : Mount.Engine(rawValue: type) else {
-            throw VaultError.invalid("this type of mount is not supported: the types are kv-v2 and transit")
+            throw VaultError.invalid("this type of mount is not supported: the types are kv-v2, transit and database")
         }
         guard type != "kv" || request.options.contains(where: { $0.key == "version" }) else {
             throw KMSError.onlyVersionTwo
@@ -61,8 +61,8 @@ struct MountRequest {
         for (name, value) in options {
             if name != "version" {
                 mount.settings.options[name] = value.isEmpty ? nil : value
-            } else if mount.engine == .transit {
-                throw KMSError(.invalidRequest, "a transit mount has no option version")
+            } else if mount.engine != .secrets {
+                throw KMSError(.invalidRequest, "a \(mount.engine.rawValue) mount has no option version")
             } else if value != "2" {
                 throw .onlyVersionTwo
             }

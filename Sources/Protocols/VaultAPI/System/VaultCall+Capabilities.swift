@@ -47,6 +47,10 @@ extension VaultCall {
         guard let route = rest.first else { return [] }
         switch (mount.engine, route) {
         case (.secrets, _): return capabilities(onSecretPath: rest, in: mount, for: caller)
+        case (.database, "creds") where rest.count == 2:
+            let role = AccessTarget(placement: caller.placement, tenant: caller.tenant, secret: cleaned)
+            return met([.read: [.createLease]], on: role, by: caller)
+        case (.database, _): return []
         case (.transit, "random"), (.transit, "hash"): return met([.update: [.generateRandom]], on: tenant, by: caller)
         case (.transit, "keys") where rest.count == 1: return met([.list: [.listKeys]], on: tenant, by: caller)
         case (.transit, _): return capabilities(onKeyPath: rest, in: mount, for: caller)

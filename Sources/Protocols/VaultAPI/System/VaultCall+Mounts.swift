@@ -1,5 +1,6 @@
 import HTTPFormats
 import KeyModel
+import LeaseOperations
 import MountOperations
 import NIOHTTP1
 import SecretOperations
@@ -82,6 +83,7 @@ extension VaultCall {
         switch engine {
         case .secrets: services.secrets
         case .transit: services.transit
+        case .database: services.databases
         }
     }
 

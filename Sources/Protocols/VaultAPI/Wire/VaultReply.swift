@@ -10,6 +10,8 @@ struct VaultReply: Sendable {
         case data(JSON)
         /// The fields of `data` also stand at the top level, where old clients read them.
         case repeatedData(JSON)
+        /// A lease that can be renewed, with the seconds that it has left.
+        case lease(id: String, seconds: Int64, data: JSON)
         /// The answer to a login.
         case auth(JSON)
         case wrapInfo(JSON)
@@ -36,25 +38,31 @@ struct VaultReply: Sendable {
         VaultReply(.data(data), status: status, warnings: warnings)
     }
 
-    /// Nil for status 204.
+    /// Nil for the statuses 202 and 204.
     func body(requestID: String) -> JSON? {
         var data = JSON.null
         var auth = JSON.null
         var wrapInfo = JSON.null
+        var leaseID = ""
+        var leaseSeconds: Int64 = 0
         var repeated: [(key: String, value: JSON)] = []
         switch content {
-        case .none: if status == .noContent { return nil }
+        case .none: if status == .noContent || status == .accepted { return nil }
         case .bare(let body): return body
         case .data(let value): data = value
         case .auth(let value): auth = value
         case .wrapInfo(let value): wrapInfo = value
+        case .lease(let id, let seconds, let value):
+            leaseID = id
+            leaseSeconds = seconds
+            data = value
         case .repeatedData(let value):
             data = value
             if case .object(let members) = value { repeated = members }
         }
         let envelope: [(key: String, value: JSON)] = [
-            ("request_id", .string(requestID)), ("lease_id", .string("")), ("renewable", .bool(false)),
-            ("lease_duration", .integer(0)), ("data", data), ("wrap_info", wrapInfo),
+            ("request_id", .string(requestID)), ("lease_id", .string(leaseID)), ("renewable", .bool(!leaseID.isEmpty)),
+            ("lease_duration", .integer(leaseSeconds)), ("data", data), ("wrap_info", wrapInfo),
             ("warnings", warnings.isEmpty ? .null : .strings(warnings)), ("auth", auth),
         ]
         return .object(repeated.filter { member in !envelope.contains { $0.key == member.key } } + envelope)

@@ -50,6 +50,12 @@ package struct TokenService: Sendable {
         return try validToken(stored, at: runtime)
     }
 
+    /// Whether a tenant's token still counts at this replica.
+    package func isValid(accessor: String, of tenant: TenantName, at runtime: PlacementRuntime) throws(KMSError) -> Bool
+    {
+        try token(accessor: accessor, of: tenant, at: runtime) != nil
+    }
+
     // MARK: What a token depends on
 
     private func userToken(_ id: AccessKeyID, at runtime: PlacementRuntime) throws(KMSError) -> Token? {

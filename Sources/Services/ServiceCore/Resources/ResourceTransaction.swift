@@ -83,6 +83,12 @@ package struct ResourceTransaction {
         writes[id] = .delete
     }
 
+    /// Puts a resource that has only a body, or deletes it for nil. It is for a change that `KeyModel` has decided.
+    package mutating func set(_ id: ResourceID, toBody body: [UInt8]?) {
+        _ = see(id)
+        writes[id] = body.map { .put(Resource(id, body: $0), dataKey: nil, storedBytes: nil) } ?? .delete
+    }
+
     private mutating func see(_ id: ResourceID) -> Resource? {
         if let earlier = seen[id] { return earlier }
         let resource = table.runtime.view.resource(id)

@@ -44,6 +44,10 @@ package enum MetricName {
     package static let secretSchedules = "claviger_secret_schedules"
     /// Those of them whose next version should long be there.
     package static let overdueSchedules = "claviger_secret_schedules_overdue"
+    /// The leases of database accounts, by placement and state.
+    package static let leases = "claviger_leases"
+    /// Ended leases whose accounts should have been removed long ago, by placement.
+    package static let leasesOverdue = "claviger_leases_overdue"
 
     /// The node number of the group's leader, or 0 if there is none.
     package static let groupLeader = "claviger_group_leader"

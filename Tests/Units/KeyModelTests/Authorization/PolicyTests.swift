@@ -170,7 +170,7 @@ import Testing
         #expect(
             Action.decidedByPolicies.filter { groups($0).isEmpty } == [
                 .exportKey, .manageMounts, .createSecretId, .scheduleSecret, .manageSecretRules, .releaseKey,
-                .publishKey, .subscribeKey,
+                .publishKey, .subscribeKey, .createLease, .listLeases, .revokeLease, .serveDatabase,
             ])
         #expect(groups(.destroyKey) == [.destroy] && groups(.scheduleDestruction) == [.destroy])
     }

@@ -191,6 +191,11 @@ struct ResourceKindTests {
             "37 object-id level 5 traits 270",
             "38 key-certificate level 5 traits 270",
             "41 subscription level 5 traits 10",
+            "42 database level 5 traits 10",
+            "43 pending-lease level 5 traits 8",
+            "44 lease level 5 traits 26",
+            "45 ended-lease level 5 traits 26",
+            "46 lease-renewal level 5 traits 10",
         ]
         let declared = ResourceKind.shipped.map {
             "\($0.number) \($0.name) level \($0.featureLevel) traits \($0.traits.rawValue)"

@@ -1,0 +1,84 @@
+import Audit
+package import KeyModel
+import KeyReplication
+import LoginOperations
+package import ServiceCore
+
+/// A lease with its new end.
+package struct LeaseRenewal: Sendable {
+    /// For how many seconds the lease runs from now on, rounded up.
+    package let seconds: Int64
+    /// Whether the role's maximum has shortened what was asked for.
+    package let isCapped: Bool
+}
+
+extension LeaseService {
+    /// Sets the time that is left anew, and returns when the account lasts that long. `increment` is in seconds, and
+    /// zero stands for the role's ttl.
+    package func renew(
+        _ id: LeaseID, by increment: Int64, of tenant: TenantName, in placement: PlacementName, context: RequestContext
+    ) async throws(KMSError) -> LeaseRenewal {
+        try await core.serve(.createLease, in: context) { call in
+            let table = try await enter(tenant, in: placement, reading: .quorum, call: &call)
+            try authorize(id.path, in: table, call: &call)
+            try table.requireOpen()
+            try core.throttle(tenant: tenant, key: nil, now: monotonicNow(), call: &call)
+            var granted = (end: Int64(0), isCapped: false)
+            try await table.resources.write(request: "renew lease", idempotencyKey: [], call: &call) { transaction, _ in
+                granted = try stageRenewal(of: id, by: increment, in: table, &transaction)
+            }
+            let confirmed = try await table.wait(until: call.context.deadline) { () throws(KMSError) -> AccountLease? in
+                try confirmedLease(id, in: table)
+            }
+            guard let confirmed else {
+                throw KMSError(
+                    .deadlineExceeded,
+                    "the database has not confirmed the renewal in time, so the account may end as before: check "
+                        + "that claviger-database runs and reaches its database")
+            }
+            // A later renewal by another caller may have shortened the lease again.
+            let left = min(granted.end, confirmed.expiresAt) - core.wallClock()
+            guard left > 0 else { throw KMSError.leaseExpired }
+            return LeaseRenewal(seconds: (left + 999) / 1000, isCapped: granted.isCapped)
+        }
+    }
+
+    private func stageRenewal(
+        of id: LeaseID, by increment: Int64, in table: LeaseTable, _ transaction: inout ResourceTransaction
+    ) throws(KMSError) -> (end: Int64, isCapped: Bool) {
+        let found = try AccountLease.find(id, of: table.tenant) { transaction.resource($0) }
+        guard let lease = found, lease.state != .pending else { throw KMSError(.invalidRequest, "lease not found") }
+        let now = core.wallClock()
+        guard lease.state == .active, lease.lapse(at: now) == nil,
+            try tokens.isValid(accessor: lease.tokenAccessor, of: table.tenant, at: table.runtime)
+        else { throw KMSError.leaseExpired }
+        guard let terms = try terms(of: id, in: table, &transaction), terms.database.path.name == lease.database else {
+            throw KMSError(.invalidRequest, "the lease cannot be renewed, because its role \(id.role) was removed")
+        }
+        let latest = lease.createdAt + terms.maximumTTL * 1000
+        guard now < latest else { throw KMSError(.invalidRequest, "past the max TTL, cannot renew") }
+        // The bound only keeps the product from overflowing.
+        let seconds = increment == 0 ? terms.ttl : min(increment, terms.maximumTTL + 1)
+        let wanted = now + seconds * 1000
+        let end = min(wanted, latest)
+        guard let edit = LeaseEdit.renewing(lease, until: end, in: terms.database.registration.engine, now: now) else {
+            throw KMSError.leaseExpired
+        }
+        transaction.stage(edit)
+        transaction.summary = "lease of account \(lease.account) renewed for \((end - now + 999) / 1000) s"
+        return (end, end < wanted)
+    }
+
+    /// Nil while the database has yet to confirm the lease's end.
+    private func confirmedLease(_ id: LeaseID, in table: LeaseTable) throws(KMSError) -> AccountLease? {
+        // An end deletes the mark too, so the lease is read after it.
+        let mark = ResourceID(kind: .leaseRenewal, tenant: table.tenant, name: id.description)
+        guard table.runtime.view.resource(mark) == nil else { return nil }
+        guard let lease = try table.lease(id), lease.state == .active else { throw KMSError.leaseExpired }
+        return lease
+    }
+}
+
+extension KMSError {
+    fileprivate static let leaseExpired = KMSError(.invalidRequest, "lease expired")
+}
