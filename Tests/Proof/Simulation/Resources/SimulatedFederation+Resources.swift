@@ -107,6 +107,11 @@ extension SimulatedFederation {
         }
     }
 
+    /// Proposes one entry as a service does.
+    func proposeWrite(_ changes: [ResourceChange], to group: GroupID, at node: SimulatedNode) {
+        propose([.resources(changes)], to: group, at: node)
+    }
+
     /// Proposes each command after the one before was accepted. A writer who fails in between abandons its upload.
     private func propose(_ bodies: ArraySlice<KeyCommand.Body>, to group: GroupID, at node: SimulatedNode) {
         guard let body = bodies.first, node.condition == .running, node.place(of: group) != nil,

@@ -73,8 +73,8 @@ package struct Faults: OptionSet, Hashable, Sendable {
     package static let auditRecords = Faults(rawValue: 1 << 36)
     /// Approvers come and go, and decide on the minimum audit retention and on prunes inside it.
     package static let approvals = Faults(rawValue: 1 << 37)
-    /// Services write and delete resources, some of which expire. They also use attachments, credentials, grants and
-    /// partial changes of keys.
+    /// Services write and delete resources, some of which expire. They also use attachments, credentials, grants,
+    /// leases and partial changes of keys.
     package static let resources = Faults(rawValue: 1 << 38)
     /// With `replicaChanges`: placements survive the loss of a cloud, regions change their clouds, and clouds are lost.
     package static let clouds = Faults(rawValue: 1 << 42)

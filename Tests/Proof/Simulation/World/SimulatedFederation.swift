@@ -43,6 +43,7 @@ package final class SimulatedFederation {
     package internal(set) var trace: Trace
     var log = CallLog()
     var disaster = Disaster()
+    var database = SimulatedDatabase()
     /// Nil unless the federation shares keys with another one.
     weak var partnership: SimulatedPartnership?
 

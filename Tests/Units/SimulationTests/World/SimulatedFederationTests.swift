@@ -159,7 +159,7 @@ struct SimulatedFederationTests {
                 .cancelledAndDisabled, .rotatedAutomatically, .grantReplaced, .credentialRevoked,
                 .credentialRewrapped, .secretConflict, .secretWriteRepeated, .secretVersionDropped, .secretDestroyed,
                 .secretRenewed, .scheduleStopped,
-                .callerUnbound, .partnerRemoved,
+                .callerUnbound, .partnerRemoved, .accountCreated, .accountRenewed, .accountRemoved,
             ]
         ),
     ]

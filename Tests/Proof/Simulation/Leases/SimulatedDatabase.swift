@@ -1,0 +1,13 @@
+/// A database beside the federation. No fault of the federation changes it.
+struct SimulatedDatabase {
+    /// By name, with their `VALID UNTIL`.
+    var accounts: [String: Int64] = [:]
+    /// Every account that it has ever had and lost.
+    var removed: Set<String> = []
+    /// Counts the grants of its lock. A program whose number is not the latest has lost its session.
+    var lock = 0
+    /// Nil while the lock is free.
+    var lockedUntil: UInt64?
+    /// By account: the number of the history whose rows first showed its lease as pending.
+    var pendingIn: [String: Int] = [:]
+}
