@@ -8,7 +8,8 @@ import VaultAPI
 
 /// What the HTTP port reads of a request of the Vault API.
 enum VaultDecoders {
-    static let all = [requests, target, parameters, mountPath] + LoginDecoders.all + SecretDecoders.all
+    static let all =
+        [requests, target, parameters, mountPath] + LoginDecoders.all + SecretDecoders.all + LeaseDecoders.all
 
     static let origin = "a caller of the HTTP port"
 

@@ -1,0 +1,72 @@
+"""Leases while claviger-database is away, and after a recovery."""
+
+from concurrent.futures import ThreadPoolExecutor
+
+from disasters import lose
+from health_probes import await_finding, probe
+from lease_site import CREATE, CREDS, allow_leases, program_of
+from restore_site import RestoreSite
+
+from local_federation import wait_for
+
+
+def shows(site, node, series):
+    return series in probe(site.federation, node, "/metrics")[1]
+
+
+def test_without_the_program_callers_get_503_and_removals_become_overdue(own_vault_site):
+    site = own_vault_site
+    vault = site.caller("eu/acme")
+    allow_leases(vault)
+    with program_of(vault) as program, site.proxy() as url:
+        program.register()
+        lease_id = program.lease().body["lease_id"]
+        vault.post(f"sys/leases/renew/{lease_id}").refused(503, "has not confirmed the renewal")
+        vault.post(f"sys/leases/revoke/{lease_id}").refused(503, "has not confirmed the removal")
+        vault.at(url).get(CREDS).refused(503, "has not confirmed the account")
+        refused = site.claviger(f"lease revoke eu/acme/{lease_id}", check=False)
+        assert refused.code == 1
+        assert "may still work" in refused.stderr
+        assert sorted(row["endCause"] for row in site.json("lease list eu/acme")) == ["not created", "revoked"]
+
+        overdue = 'claviger_leases_overdue{placement="eu"} '
+        wait_for("both removals are overdue", lambda: shows(site, "eu-west", f"{overdue}2"), seconds=180)
+        await_finding(site.federation, "warning", "lease", "eu")
+        program.confirm(program.next_work())
+        assert shows(site, "eu-west", f"{overdue}0")
+
+
+def test_a_recovery_brings_back_neither_a_pending_nor_a_revoked_lease(own_vault_site):
+    site = own_vault_site
+    evidence = RestoreSite(site.federation)
+    vault = site.caller("eu/acme")
+    allow_leases(vault)
+    with program_of(vault) as program, ThreadPoolExecutor(1) as pool:
+        program.register()
+        kept, revoked = (program.lease().body for _ in range(2))
+        request = pool.submit(vault.get, CREDS)
+        (creation,) = program.next_work()
+        assert creation.step == CREATE
+        wait_for("the survivor has the lease", lambda: shows(site, "eu-north", 'state="pending"} 1'))
+        site.federation.kill("eu-north")
+        result = {"step": CREATE, "lease_id": creation.lease_id, "revision": creation.revision}
+        wait_for("it is confirmed", lambda: program.call("ConfirmDatabaseWork", results=[result]).outcome == "ok")
+        request.result()
+        for lease_id in (creation.lease_id, revoked["lease_id"]):
+            site.claviger(f"lease revoke eu/acme/{lease_id} --no-wait")
+
+    def exported():
+        (site.folder / "eu.jsonl").unlink(missing_ok=True)
+        site.claviger("audit export eu --jurisdiction EU --file eu.jsonl", check=False)
+        return any(f"delete lease acme/{revoked['lease_id']}" in record["effect"] for record in evidence.records())
+
+    wait_for("the export has the revocation", exported)
+    lose(site.federation, "eu-west", "eu-central")
+    site.claviger("local start eu-north --timeout 1", check=False)
+    evidence.insist("placement recover --directory --yes")
+    evidence.insist("placement recover eu --audit eu.jsonl --redo --yes")
+
+    with program_of(vault, "eu-north") as program:
+        accounts = wait_for("the placement serves", lambda: program.call("ListDatabaseAccounts").reply)
+        assert (list(accounts.active_accounts), list(accounts.changing_accounts)) == ([kept["data"]["username"]], [])
+        assert not program.reply("GetDatabaseWork").work
