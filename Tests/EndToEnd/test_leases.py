@@ -33,7 +33,7 @@ def test_hvac_leases_looks_up_renews_and_revokes(vault, program):
     lease_id, password = made["lease_id"], made["data"]["password"]
     assert made["data"] == {"username": creation.account, "password": password}
     assert (creation.step, creation.lease_id, made["renewable"]) == (CREATE, lease_id, True)
-    assert 3000 < made["lease_duration"] <= 3600
+    assert made["lease_duration"] == 3600
     salt = creation.verifier.split("$")[1].removeprefix("4096:")
     assert creation.verifier == f"SCRAM-SHA-256$4096:{salt}${scram_keys(password, salt)}"
 

@@ -21,6 +21,9 @@ extension Operations {
                 let account = try await requested
                 #expect(account.lease.state == .active && account.lease.account == work.lease.account)
                 #expect(try await site.work().isEmpty)
+                let start = account.lease.createdAt
+                #expect(account.lease.secondsGranted(at: start + 36_000) == 3600)
+                #expect(account.lease.secondsGranted(at: start + 37_000) == 3563)
 
                 try await site.confirm([work])
                 #expect(try await site.list() == [account.lease])

@@ -27,7 +27,7 @@ extension VaultCall {
         let lease = account.lease
         let data = JSON(["password": .string(account.password), "username": .string(lease.account)])
         // Clients take zero for a secret without an end.
-        let seconds = max(1, lease.secondsLeft(at: core.wallClock()))
+        let seconds = max(1, lease.secondsGranted(at: core.wallClock()))
         return VaultReply(.lease(id: lease.id.description, seconds: seconds, data: data))
     }
 

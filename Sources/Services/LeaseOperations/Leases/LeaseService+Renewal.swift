@@ -6,7 +6,7 @@ package import ServiceCore
 
 /// A lease with its new end.
 package struct LeaseRenewal: Sendable {
-    /// For how many seconds the lease runs from now on, rounded up.
+    /// For how many seconds the lease runs.
     package let seconds: Int64
     /// Whether the role's maximum has shortened what was asked for.
     package let isCapped: Bool
@@ -23,9 +23,9 @@ extension LeaseService {
             try authorize(id.path, in: table, call: &call)
             try table.requireOpen()
             try core.throttle(tenant: tenant, key: nil, now: monotonicNow(), call: &call)
-            var granted = (end: Int64(0), isCapped: false)
+            var isCapped = false
             try await table.resources.write(request: "renew lease", idempotencyKey: [], call: &call) { transaction, _ in
-                granted = try stageRenewal(of: id, by: increment, in: table, &transaction)
+                isCapped = try stageRenewal(of: id, by: increment, in: table, &transaction)
             }
             let confirmed = try await table.wait(until: call.context.deadline) { () throws(KMSError) -> AccountLease? in
                 try confirmedLease(id, in: table)
@@ -36,16 +36,16 @@ extension LeaseService {
                     "the database has not confirmed the renewal in time, so the account may end as before: check "
                         + "that claviger-database runs and reaches its database")
             }
-            // A later renewal by another caller may have shortened the lease again.
-            let left = min(granted.end, confirmed.expiresAt) - core.wallClock()
-            guard left > 0 else { throw KMSError.leaseExpired }
-            return LeaseRenewal(seconds: (left + 999) / 1000, isCapped: granted.isCapped)
+            let now = core.wallClock()
+            guard confirmed.lapse(at: now) == nil else { throw KMSError.leaseExpired }
+            return LeaseRenewal(seconds: confirmed.secondsGranted(at: now), isCapped: isCapped)
         }
     }
 
+    /// Returns whether the role's maximum has shortened the renewal.
     private func stageRenewal(
         of id: LeaseID, by increment: Int64, in table: LeaseTable, _ transaction: inout ResourceTransaction
-    ) throws(KMSError) -> (end: Int64, isCapped: Bool) {
+    ) throws(KMSError) -> Bool {
         let found = try AccountLease.find(id, of: table.tenant) { transaction.resource($0) }
         guard let lease = found, lease.state != .pending else { throw KMSError(.invalidRequest, "lease not found") }
         let now = core.wallClock()
@@ -66,16 +66,15 @@ extension LeaseService {
         }
         transaction.stage(edit)
         transaction.summary = "lease of account \(lease.account) renewed for \((end - now + 999) / 1000) s"
-        return (end, end < wanted)
+        return end < wanted
     }
 
     /// Nil while the database has yet to confirm the lease's end.
     private func confirmedLease(_ id: LeaseID, in table: LeaseTable) throws(KMSError) -> AccountLease? {
-        // An end deletes the mark too, so the lease is read after it.
-        let mark = ResourceID(kind: .leaseRenewal, tenant: table.tenant, name: id.description)
-        guard table.runtime.view.resource(mark) == nil else { return nil }
         guard let lease = try table.lease(id), lease.state == .active else { throw KMSError.leaseExpired }
-        return lease
+        guard table.runtime.view.resource(lease.renewalID) == nil else { return nil }
+        // An end deletes the mark too, and a later renewal may have been confirmed in place of this one.
+        return try table.lease(id) == lease ? lease : nil
     }
 }
 

@@ -163,4 +163,12 @@ package struct LeaseService: Sendable {
 extension AccountLease {
     /// Rounded up, and zero once the lease has ended. `now` is in milliseconds since 1970.
     package func secondsLeft(at now: Int64) -> Int64 { state == .ended ? 0 : max(0, (expiresAt - now + 999) / 1000) }
+
+    /// The life that the creation or the latest renewal has granted, rounded up. Clients compare it with what they
+    /// have asked for, so the wait for the database is deducted only if it took more than a hundredth.
+    package func secondsGranted(at now: Int64) -> Int64 {
+        let start = renewedAt == 0 ? createdAt : renewedAt
+        let granted = expiresAt - start
+        return (now - start) * 100 <= granted ? (granted + 999) / 1000 : secondsLeft(at: now)
+    }
 }
