@@ -197,6 +197,18 @@ package nonisolated struct ProtoSecretUpdateRow: @unchecked Sendable {
     set {_uniqueStorage()._rights = newValue}
   }
 
+  /// At most one of these two is set.
+  package var schedulePlan: Data {
+    get {_storage._schedulePlan}
+    set {_uniqueStorage()._schedulePlan = newValue}
+  }
+
+  /// the id of the version with which the ending period began
+  package var renewsAfter: Data {
+    get {_storage._renewsAfter}
+    set {_uniqueStorage()._renewsAfter = newValue}
+  }
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package nonisolated struct Value: Sendable {
@@ -430,7 +442,7 @@ nonisolated extension ProtoSecretCommandRow.Condition: SwiftProtobuf.Message, Sw
 
 nonisolated extension ProtoSecretUpdateRow: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".SecretUpdateRow"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}secret_id\0\u{1}version\0\u{3}maximum_versions\0\u{3}requires_cas\0\u{3}deletion_delay\0\u{1}metadata\0\u{1}cas\0\u{3}expected_generation\0\u{3}requires_secret\0\u{1}imported\0\u{1}rights\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}secret_id\0\u{1}version\0\u{3}maximum_versions\0\u{3}requires_cas\0\u{3}deletion_delay\0\u{1}metadata\0\u{1}cas\0\u{3}expected_generation\0\u{3}requires_secret\0\u{1}imported\0\u{1}rights\0\u{3}schedule_plan\0\u{3}renews_after\0")
 
   fileprivate class _StorageClass {
     var _secretID: Data = Data()
@@ -444,6 +456,8 @@ nonisolated extension ProtoSecretUpdateRow: SwiftProtobuf.Message, SwiftProtobuf
     var _requiresSecret: Bool = false
     var _imported: ProtoSecretUpdateRow.Import? = nil
     var _rights: UInt32 = 0
+    var _schedulePlan: Data = Data()
+    var _renewsAfter: Data = Data()
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -465,6 +479,8 @@ nonisolated extension ProtoSecretUpdateRow: SwiftProtobuf.Message, SwiftProtobuf
       _requiresSecret = source._requiresSecret
       _imported = source._imported
       _rights = source._rights
+      _schedulePlan = source._schedulePlan
+      _renewsAfter = source._renewsAfter
     }
   }
 
@@ -494,6 +510,8 @@ nonisolated extension ProtoSecretUpdateRow: SwiftProtobuf.Message, SwiftProtobuf
         case 9: try { try decoder.decodeSingularBoolField(value: &_storage._requiresSecret) }()
         case 10: try { try decoder.decodeSingularMessageField(value: &_storage._imported) }()
         case 11: try { try decoder.decodeSingularUInt32Field(value: &_storage._rights) }()
+        case 12: try { try decoder.decodeSingularBytesField(value: &_storage._schedulePlan) }()
+        case 13: try { try decoder.decodeSingularBytesField(value: &_storage._renewsAfter) }()
         default: break
         }
       }
@@ -539,6 +557,12 @@ nonisolated extension ProtoSecretUpdateRow: SwiftProtobuf.Message, SwiftProtobuf
       if _storage._rights != 0 {
         try visitor.visitSingularUInt32Field(value: _storage._rights, fieldNumber: 11)
       }
+      if !_storage._schedulePlan.isEmpty {
+        try visitor.visitSingularBytesField(value: _storage._schedulePlan, fieldNumber: 12)
+      }
+      if !_storage._renewsAfter.isEmpty {
+        try visitor.visitSingularBytesField(value: _storage._renewsAfter, fieldNumber: 13)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -559,6 +583,8 @@ nonisolated extension ProtoSecretUpdateRow: SwiftProtobuf.Message, SwiftProtobuf
         if _storage._requiresSecret != rhs_storage._requiresSecret {return false}
         if _storage._imported != rhs_storage._imported {return false}
         if _storage._rights != rhs_storage._rights {return false}
+        if _storage._schedulePlan != rhs_storage._schedulePlan {return false}
+        if _storage._renewsAfter != rhs_storage._renewsAfter {return false}
         return true
       }
       if !storagesAreEqual {return false}

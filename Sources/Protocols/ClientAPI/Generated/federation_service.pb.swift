@@ -237,6 +237,11 @@ package nonisolated struct Claviger_V1_Placement: Sendable {
   /// The largest failure that leaves it a majority: "node", "region" or "cloud". Empty from nodes before 0.3.
   package var survive: String = String()
 
+  /// Only holders whose regions have no other jurisdictions serve calls with plaintext. A holder answers with the rule in
+  /// force. Another node answers with that of the topology, which is looser while it waits for approval. Empty from nodes
+  /// before 0.3.
+  package var servePlaintextAt: [String] = []
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -1032,7 +1037,7 @@ nonisolated extension Claviger_V1_Node: SwiftProtobuf.Message, SwiftProtobuf._Me
 
 nonisolated extension Claviger_V1_Placement: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".Placement"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}jurisdictions\0\u{1}holders\0\u{1}leader\0\u{3}preferred_region\0\u{1}replicas\0\u{1}group\0\u{3}maximum_staleness_milliseconds\0\u{1}wiping\0\u{1}wiped\0\u{1}abandoned\0\u{1}survive\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}jurisdictions\0\u{1}holders\0\u{1}leader\0\u{3}preferred_region\0\u{1}replicas\0\u{1}group\0\u{3}maximum_staleness_milliseconds\0\u{1}wiping\0\u{1}wiped\0\u{1}abandoned\0\u{1}survive\0\u{3}serve_plaintext_at\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1052,6 +1057,7 @@ nonisolated extension Claviger_V1_Placement: SwiftProtobuf.Message, SwiftProtobu
       case 10: try { try decoder.decodeRepeatedStringField(value: &self.wiped) }()
       case 11: try { try decoder.decodeRepeatedStringField(value: &self.abandoned) }()
       case 12: try { try decoder.decodeSingularStringField(value: &self.survive) }()
+      case 13: try { try decoder.decodeRepeatedStringField(value: &self.servePlaintextAt) }()
       default: break
       }
     }
@@ -1094,6 +1100,9 @@ nonisolated extension Claviger_V1_Placement: SwiftProtobuf.Message, SwiftProtobu
     if !self.survive.isEmpty {
       try visitor.visitSingularStringField(value: self.survive, fieldNumber: 12)
     }
+    if !self.servePlaintextAt.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.servePlaintextAt, fieldNumber: 13)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1110,6 +1119,7 @@ nonisolated extension Claviger_V1_Placement: SwiftProtobuf.Message, SwiftProtobu
     if lhs.wiped != rhs.wiped {return false}
     if lhs.abandoned != rhs.abandoned {return false}
     if lhs.survive != rhs.survive {return false}
+    if lhs.servePlaintextAt != rhs.servePlaintextAt {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -33,7 +33,7 @@ package nonisolated struct Claviger_V1_Mount: Sendable {
   /// Without a slash at either end.
   package var path: String = String()
 
-  /// "kv" or "transit".
+  /// "kv", "transit" or "database".
   package var engine: String = String()
 
   package var description_p: String = String()
@@ -56,7 +56,7 @@ package nonisolated struct Claviger_V1_AddMountRequest: Sendable {
 
   package var path: String = String()
 
-  /// "kv" or "transit".
+  /// "kv", "transit" or "database".
   package var engine: String = String()
 
   package var description_p: String = String()
