@@ -131,3 +131,17 @@ def test_mistakes_during_a_rebuild_name_the_next_step(federation: Federation) ->
     former = site.json("placement epochs eu")["formerHolders"][0]
     wrong = site.refusal(f"placement attest-wipe eu {former['node']} --incarnation 99")
     assert f"specify --incarnation {former['incarnation']}" in wrong
+
+
+@pytest.mark.parametrize(
+    ("uri", "advised"),
+    [
+        ("spiffe://bank.example", "bank.example"),
+        ("SPIFFE://Bank.example/workload/till", "bank.example"),
+        ("spiffe://", "supplier.example"),
+    ],
+)
+def test_a_uri_in_place_of_a_partners_trust_domain_is_told_the_right_form(nowhere, uri, advised):
+    nowhere.claviger("ca", "init", "--dir", "bank", "--trust-domain", "bank.example")
+    said = refusal(nowhere, f"partner add eu bank bank/ca.pem --trust-domain {uri}", code=2)
+    assert "--trust-domain is a URI" in said and f"as in --trust-domain {advised}" in said

@@ -81,6 +81,13 @@ struct PartnerCommand: ParsableCommand {
         func validate() throws {
             guard fingerprint != "" else { throw ValidationError("--fingerprint is empty") }
             guard trustDomain != "" else { throw ValidationError("--trust-domain is empty") }
+            guard let trustDomain, trustDomain.contains("://") else { return }
+            let host = trustDomain.lowercased().split(separator: "/").dropFirst().first ?? ""
+            let isDomain = !host.isEmpty && host.allSatisfy { "abcdefghijklmnopqrstuvwxyz0123456789.-_".contains($0) }
+            let example = isDomain ? String(host) : "supplier.example"
+            throw ValidationError(
+                "--trust-domain is a URI: specify the domain without spiffe:// and without a path, as in "
+                    + "--trust-domain \(example)")
         }
 
         func run() async throws {
