@@ -99,8 +99,8 @@ def test_schedules_and_rules_require_actions_of_their_own(shared_federation, sco
     principal = f"spiffe://{TRUST_DOMAIN}/workload/{scope[3:]}-app"
     app = f"--identity {issue_identity(shared_federation, principal)}"
 
-    def allow(*actions):
-        selector = {"tenant": scope[3:], "path": "secret/own/*"}
+    def allow(*actions, path="secret/own/*"):
+        selector = {"tenant": scope[3:], "path": path}
         statement = {"id": "a", "effect": "allow", "principals": [principal], "actions": actions, "secrets": selector}
         file = shared_federation.folder / f"{scope[3:]}-app.yaml"
         file.write_text(json.dumps({"statements": [statement]}), encoding="utf-8")
@@ -117,7 +117,10 @@ def test_schedules_and_rules_require_actions_of_their_own(shared_federation, sco
     run(f"generate {own} --every 1d")
     assert "scheduleSecret" in refusal(f"schedule stop {own} {app}")
     assert "manageSecretRules" in refusal(f"rule put {scope} weak --length 4 --alphabet digits {app}")
-    assert list(schedules(shared_federation, f"{scope}/secret", *app.split())) == [own]
+    allow("secrets", path="secret/own/a")
+    for listed in ("eu", scope, f"{scope}/secret", own):
+        assert list(schedules(shared_federation, listed, *app.split())) == [own]
+    assert "listSecrets" in refusal(f"schedule list {foreign} {app}")
 
 
 @pytest.mark.parametrize(

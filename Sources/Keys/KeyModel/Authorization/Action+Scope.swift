@@ -46,6 +46,7 @@ extension AccessRequest {
         guard target.key == nil else { return nil }
         switch action.scope {
         case .filtered, .covering: return action.scope
+        case .secret where target.secret == nil: return action == .listSecrets ? .filtered : nil
         case .secret where target.secret.map(PathPattern.isFolder) == true:
             if action == .listSecrets || action == .listLeases { return .filtered }
             // The settings of a mount tell nothing about any one secret, while a change of them affects all.

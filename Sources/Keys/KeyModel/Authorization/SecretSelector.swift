@@ -37,7 +37,11 @@ struct Selection: Sendable {
     /// Targets that stand for all that is selected within a placement, a tenant or a folder. Empty if nothing is.
     func samples(within scope: AccessTarget) -> [AccessTarget] {
         guard keys.overlaps(scope) else { return [] }
-        guard let folder = scope.secret else { return [keys.sample(within: scope)] }
+        guard let folder = scope.secret else {
+            var sample = keys.sample(within: scope)
+            sample.secret = path?.text
+            return [sample]
+        }
         guard PathPattern.isFolder(folder) else { return [] }
         return (path?.samples(below: folder) ?? [folder + "*"]).map { sample in
             var target = scope

@@ -23,6 +23,12 @@ package struct SecretScope: Sendable {
         return target
     }
 
+    /// The secret that has the scope's own path. Nil for a placement and for a tenant.
+    var ownSecret: AccessTarget? {
+        guard let tenant, let path else { return nil }
+        return AccessTarget(placement: placement, tenant: tenant, secret: path)
+    }
+
     /// Whether the secret with this path is the scope, or is below it.
     func contains(_ secret: String) -> Bool {
         path.map { (secret + "/").utf8.starts(with: ($0 + "/").utf8) } ?? true

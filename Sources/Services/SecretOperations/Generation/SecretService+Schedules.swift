@@ -14,7 +14,10 @@ extension SecretService {
             let subject = scope.tenant.map { CallSubject.tenant(scope.placement, $0) } ?? .placement(scope.placement)
             let runtime = try await core.enter(subject, reading: .quorumIfAvailable, call: &call)
             call.record.describe(scope.target)
-            try core.authorize(scope.target, call: &call)
+            var target = scope.target
+            // A statement that selects one secret allows nothing in the folder of the same name.
+            if let own = scope.ownSecret, core.permits(.listSecrets, on: own, at: runtime, in: context) { target = own }
+            try core.authorize(target, call: &call)
             try core.requireWithinMaximumStaleness(runtime, now: monotonicNow())
             try core.throttle(tenant: scope.tenant, key: nil, now: monotonicNow(), call: &call)
             call.record.effect = "schedules listed"

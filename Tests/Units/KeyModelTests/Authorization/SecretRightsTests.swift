@@ -135,6 +135,22 @@ struct SecretRightsTests {
         #expect(try !Self.allows(part, .configureSecret, "eu/acme/s/") && !Self.allows(part, .readSecret, "eu/acme/s/"))
     }
 
+    @Test func `the list of a tenant or a placement is open to whoever may list a part of it`() throws {
+        let own = try Self.statement(tenant: "acme", path: "s/a/*")
+        func allows(_ action: Action, in tenant: String?, by statements: [PolicyStatement]) throws -> Bool {
+            let policies = Self.compiled(statements)
+            let target = AccessTarget(placement: try PlacementName("eu"), tenant: try tenant.map { try TenantName($0) })
+            let asked = AccessRequest(principal: Self.ann, action: action, target: target, narrowing: nil)
+            return policies.refine(policies.decide(asked), for: asked).isAllowed
+        }
+        #expect(try allows(.listSecrets, in: "acme", by: [own]))
+        #expect(try allows(.listSecrets, in: nil, by: [own]))
+        #expect(try !allows(.listSecrets, in: "bank", by: [own]))
+        #expect(try !allows(.readSecret, in: "acme", by: [own]))
+        let forbid = try Self.statement(.forbid, path: "s/*")
+        #expect(try !allows(.listSecrets, in: "acme", by: [own, forbid]))
+    }
+
     @Test func `only the named policies allow a narrowed request, and all forbid it`() throws {
         let policies = Self.compiled([
             try Self.statement(path: "s/a/*"), try Self.statement(path: "s/b/*"),
