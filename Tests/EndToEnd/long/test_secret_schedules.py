@@ -94,3 +94,17 @@ def test_restores_bring_back_running_schedules_and_no_stopped_one(shop):
     # The command exits with 1 if it leaves out versions that the first restore has lost.
     site.claviger(f"{site.release()} --backup {newest} --tenant shop --yes", check=False)
     assert list(schedules(shop, "eu/shop")) == [SECRET, late]
+
+
+def test_a_late_version_that_is_made_by_hand_keeps_the_other_fields(shared_federation):
+    shared_federation.allow(placement="eu", tenant="by-hand", actions=ALL_RIGHTS)
+    secret = "eu/by-hand/secret/db"
+    shared_federation.claviger("secret", "put", secret, "user=shop")
+    shared_federation.claviger("secret", "configure", secret, "--delete-version-after", "1s")
+    shared_federation.claviger("secret", "generate", secret, "--every", "1d")
+    shared_federation.claviger("secret", "configure", secret, "--delete-version-after", "never")
+    wait_for("the version is hidden", lambda: history(shared_federation, secret)["versions"][1]["state"] == "deleted")
+
+    shared_federation.claviger("secret", "generate", secret, "--every", "1d")
+
+    assert fields(shared_federation, secret)["user"] == "shop"

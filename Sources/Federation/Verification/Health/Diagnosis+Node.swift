@@ -152,8 +152,8 @@ extension Diagnosis {
         let secrets = count == 0 ? "no secret" : count == 1 ? "1 secret" : "\(count) secrets"
         add(
             count == 0 ? .ok : .warning, .schedule, name, "the next generated version is overdue for \(secrets)",
-            advice: "run 'claviger secret schedule list \(name)'; 'claviger secret generate' with --every makes the "
-                + "version now, or says why that fails", placement: name)
+            advice: "run 'claviger secret schedule list \(name)'; 'claviger secret generate' with the listed --rule, "
+                + "--field and --every makes the version now, or says why that fails", placement: name)
     }
 
     private mutating func examineRestore(of placement: NodeFacts.Placement) {

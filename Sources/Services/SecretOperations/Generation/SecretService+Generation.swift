@@ -56,7 +56,7 @@ extension SecretService {
                         ruleName: order.ruleName, rule: rule, field: order.field, period: period)
                     update.schedule = .start(plan)
                 }
-                update.version = try await writer.version(generating: order.field, by: rule, isScheduled: false)
+                update.version = try await writer.version(generating: order.field, by: rule)
                 return .update(update)
             }
             return try Self.reading(after: written, of: name, at: runtime)
@@ -85,7 +85,7 @@ extension SecretService {
                     call.omitRecord()
                     return nil
                 }
-                update.version = try await writer.version(generating: plan.field, by: plan.rule, isScheduled: true)
+                update.version = try await writer.version(generating: plan.field, by: plan.rule)
                 return .update(update)
             }
         }
@@ -118,12 +118,12 @@ extension SecretWriter {
     }
 
     /// A version with a new value in the field. The write is refused if another one comes in between.
-    fileprivate mutating func version(generating field: String, by rule: SecretRule, isScheduled: Bool)
+    fileprivate mutating func version(generating field: String, by rule: SecretRule)
         async throws(KMSError) -> SecretCommand.NewVersion
     {
         let stored = try runtime.view.secret(name)
         conditions.append(SecretCommand.Condition(name.resourceID, generation: stored?.generation ?? 0))
-        let present = try await fieldsToKeep(of: stored, isScheduled: isScheduled)
+        let present = try await fieldsToKeep(of: stored)
         let value = try rule.value(drawingFrom: service.core.randomBytes)
         let merged = try await service.compute(bytes: present.count, for: name) {
             let patch = JSON.object([(key: field, value: .string(value))])
@@ -133,13 +133,14 @@ extension SecretWriter {
         return try await version(of: sealed)
     }
 
-    /// The JSON of the current version, or an empty object. A schedule also keeps the fields of a version that has only
-    /// reached its deletion time, because that time may be as long as the period.
-    private func fieldsToKeep(of stored: StoredResource<Secret>?, isScheduled: Bool) async throws(KMSError) -> [UInt8] {
+    /// The JSON of the current version, or an empty object. A secret with a schedule also keeps the fields of a version
+    /// that has only reached its deletion time, because that happens whenever the next version is late.
+    private func fieldsToKeep(of stored: StoredResource<Secret>?) async throws(KMSError) -> [UInt8] {
         let empty = Array("{}".utf8)
         guard let stored, let current = stored.value.versions.last else { return empty }
         let isWithdrawn = current.wasDeleted || current.isDestroyed
-        guard isScheduled ? !isWithdrawn : current.isReadable(at: service.core.wallClock()) else { return empty }
+        let isKept = stored.value.hasSchedule ? !isWithdrawn : current.isReadable(at: service.core.wallClock())
+        guard isKept else { return empty }
         do throws(KMSError) {
             return try await service.open(current, of: name, at: runtime)
         } catch {
