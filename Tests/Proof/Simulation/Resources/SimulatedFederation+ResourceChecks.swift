@@ -124,7 +124,7 @@ extension SimulatedFederation {
         checkCredentials(among: shown, in: wraps)
         checkBindings(in: wraps.view)
         checkPartnerRows(in: wraps.view)
-        checkLeases(in: wraps.view, of: group)
+        if plan.faults.contains(.leases) { checkLeases(in: wraps.view, of: group) }
         checkGrants(in: wraps)
         for id in wraps.resources.known.keys.sorted() where !shown.contains(where: { $0.id == id }) {
             guard wraps.resources.known[id]?.mayHaveExpired == true else {

@@ -60,11 +60,16 @@ extension SimulatedFederation {
         if random.draw(below: 4) == 0, let body = nextPartnerChange(in: view) { propose([body], to: group, at: node) }
     }
 
+    private var furtherKinds: [ResourceKind] {
+        plan.faults.contains(.leases)
+            ? ResourceHistory.kindsOfShippedTraits : ResourceHistory.kindsOfTraitsWithoutLeases
+    }
+
     /// The entries of one write: perhaps parts, and then one or two changes.
     private func nextEntries(of tenant: TenantName, by wrapper: SymbolicWrapper, date: Int64) -> [[ResourceChange]] {
         // The further kinds have one name each, so that their writes meet as often as the others.
         let isFurtherKind = random.draw(below: 3) == 0
-        let kinds = isFurtherKind ? ResourceHistory.kindsOfShippedTraits : ResourceHistory.kinds
+        let kinds = isFurtherKind ? furtherKinds : ResourceHistory.kinds
         let kind = kinds[random.draw(below: kinds.count)]
         guard !kind.has(.needsApproval) || wrapper.view.approvers.isEmpty else { return [] }
         let number = isFurtherKind ? 0 : random.draw(below: 3)

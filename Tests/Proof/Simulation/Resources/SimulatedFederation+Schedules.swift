@@ -7,11 +7,10 @@ import Raft
 extension SimulatedFederation {
     // MARK: Callers
 
-    /// Partnerships skip days, which no monotonic clock sees, so they have no schedules.
     func startSchedule(with update: inout SecretCommand.Update, by wrapper: SymbolicWrapper) {
         let name = SecretRule.defaultName
         let period = Int64(3 + random.draw(below: 13)) * Milliseconds.minute
-        guard partnership == nil, let id = update.version?.id, let rule = SecretRule.findBuiltIn(named: name),
+        guard let id = update.version?.id, let rule = SecretRule.findBuiltIn(named: name),
             let plan = try? SecretSchedule.Plan(ruleName: name, rule: rule, field: "password", period: period)
         else { return }
         update.schedule = .start(plan)
@@ -53,7 +52,7 @@ extension SimulatedFederation {
 
     /// The command has no condition on the secret's generation, so the schedule alone keeps a second version out.
     private func renew(_ due: ScheduleTimer.Due, at holder: SimulatedHolder, by wrapper: SymbolicWrapper) {
-        guard var update = newVersion(of: due.tenant, by: wrapper, isUploaded: false)?.update,
+        guard var update = newVersion(of: due.tenant, by: wrapper, mayUpload: false)?.update,
             let id = update.version?.id
         else { return }
         update.schedule = .renew(after: due.schedule.lastVersionID)

@@ -34,7 +34,7 @@ extension SimulatedFederation {
     }
 
     /// An update that only adds a version. An uploaded value comes with its parts.
-    func newVersion(of tenant: TenantName, by wrapper: SymbolicWrapper, isUploaded: Bool)
+    func newVersion(of tenant: TenantName, by wrapper: SymbolicWrapper, mayUpload: Bool)
         -> (update: SecretCommand.Update, parts: [ResourcePart])?
     {
         guard let dataKey = wrapper.makeVersion(of: tenant), let tenantKey = wrapper.view.tenant(tenant)?.current else {
@@ -43,6 +43,7 @@ extension SimulatedFederation {
         let id = SecretID(high: random.next(), low: random.next())
         let bytes = [UInt8](bigEndian: random.next())
         let body = StoredBody(describing: bytes)
+        let isUploaded = mayUpload && random.draw(below: 4) == 0
         let parts = isUploaded ? body.parts(of: bytes, for: ResourceID(secretValue: id, of: tenant)) : []
         let value = SecretCommand.Value(
             dataKey: dataKey, tenantKeyTag: tenantKey.wrapTag, body: body, bytes: parts.isEmpty ? bytes : [])
@@ -55,7 +56,7 @@ extension SimulatedFederation {
     private func nextUpdate(
         after present: Secret?, of tenant: TenantName, by wrapper: SymbolicWrapper, parts: inout [ResourcePart]
     ) -> SecretCommand.Update? {
-        guard let made = newVersion(of: tenant, by: wrapper, isUploaded: random.draw(below: 4) == 0) else { return nil }
+        guard let made = newVersion(of: tenant, by: wrapper, mayUpload: true) else { return nil }
         var update = made.update
         parts = made.parts
         switch random.draw(below: 8) {
@@ -66,7 +67,7 @@ extension SimulatedFederation {
             update.cas = present?.currentVersion ?? 0
             update.imported = SecretCommand.Import()
             update.imported?.number = (present?.currentVersion ?? 0) + 1 + UInt64(random.draw(below: 3))
-        case 5...6: startSchedule(with: &update, by: wrapper)
+        case 5...6: if plan.faults.contains(.schedules) { startSchedule(with: &update, by: wrapper) }
         default: break
         }
         return update
@@ -157,7 +158,7 @@ extension SimulatedFederation {
         let values = expected.known.values.reduce(0) { $0 + $1.versions.count { $0.key != nil } }
         checker.require(view.resourceCount(of: .secretValue) == values, "I53", "a value is there that no secret lists")
         checker.require(view.secretReceiptEpochs == expected.receiptEpochs, "I53", "a receipt is missing or wrong")
-        checkSchedules(in: wrapper.history)
+        if plan.faults.contains(.schedules) { checkSchedules(in: wrapper.history) }
     }
 
     /// Destroys the current version of one secret again, and removes another one. The removal of a third one is dated

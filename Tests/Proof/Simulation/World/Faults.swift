@@ -73,8 +73,8 @@ package struct Faults: OptionSet, Hashable, Sendable {
     package static let auditRecords = Faults(rawValue: 1 << 36)
     /// Approvers come and go, and decide on the minimum audit retention and on prunes inside it.
     package static let approvals = Faults(rawValue: 1 << 37)
-    /// Services write and delete resources, some of which expire. They also use attachments, credentials, grants,
-    /// leases and partial changes of keys.
+    /// Services write and delete resources, some of which expire. They also use attachments, credentials, grants and
+    /// partial changes of keys.
     package static let resources = Faults(rawValue: 1 << 38)
     /// With `replicaChanges`: placements survive the loss of a cloud, regions change their clouds, and clouds are lost.
     package static let clouds = Faults(rawValue: 1 << 42)
@@ -84,8 +84,12 @@ package struct Faults: OptionSet, Hashable, Sendable {
     package static let objects = Faults(rawValue: 1 << 48)
     /// A second federation subscribes to keys of the first, over a link that is cut and loses and delays messages.
     package static let partners = Faults(rawValue: 1 << 51)
+    /// With `resources`: callers lease database accounts, and programs create, renew and remove them.
+    package static let leases = Faults(rawValue: 1 << 54)
+    /// With `resources`: callers begin and stop the schedules of secrets, and holders make their versions.
+    package static let schedules = Faults(rawValue: 1 << 55)
     /// What partners switch off: other writers of resources.
-    static let notWithPartners: Faults = [.resources, .clusterRecords, .objects]
+    static let notWithPartners: Faults = [.resources, .clusterRecords, .objects, .leases, .schedules]
     package static let disasters: Faults = [.recoveries, .restores, .returningDisks, .rivalOperators]
     /// What a disaster switches off: all else that takes disks away, moves replicas or changes feature levels.
     static let notInDisasters: Faults = [
@@ -112,7 +116,7 @@ package struct Faults: OptionSet, Hashable, Sendable {
         (.recoveries, "recoveries"), (.restores, "restores"), (.returningDisks, "returning-disks"),
         (.rivalOperators, "rival-operators"), (.auditRecords, "audit-records"), (.approvals, "approvals"),
         (.resources, "resources"), (.clusterRecords, "cluster-records"),
-        (.objects, "objects"), (.partners, "partners"),
+        (.objects, "objects"), (.partners, "partners"), (.leases, "leases"), (.schedules, "schedules"),
     ]
 
     var elements: [Faults] { Self.names.map(\.fault).filter(contains) }

@@ -63,7 +63,7 @@ extension SimulatedFederation {
             operateResources()
             operateKeyDetails()
             operateSecrets()
-            operateLeases()
+            if plan.faults.contains(.leases) { operateLeases() }
             if plan.faults.contains(.clusterRecords) { operateClusterRecords() }
         }
         if plan.faults.contains([.objects, .turnover]) { operateObjects() }

@@ -94,7 +94,7 @@ package struct SimulationPlan: Hashable, Sendable {
         let share = 1 + random.draw(below: 8)
         let drawnLater: Faults = [
             .clouds, .reconfigurations, .lifecycle, .disasters, .auditRecords, .approvals, .resources,
-            .clusterRecords, .objects, .partners,
+            .clusterRecords, .objects, .partners, .leases, .schedules,
         ]
         for (fault, _) in Faults.names where fault.isDisjoint(with: drawnLater) && random.draw(below: 8) < share {
             drawn.insert(fault)
@@ -117,6 +117,8 @@ package struct SimulationPlan: Hashable, Sendable {
         if faults.contains(.resources), random.draw(below: 2) == 0 { faults.insert(.clusterRecords) }
         if faults.contains(.resources), random.draw(below: 2) == 0 { faults.insert(.objects) }
         if faults.isDisjoint(with: [.resources, .objects]), random.draw(below: 5) == 0 { faults.insert(.partners) }
+        if faults.contains(.resources), random.draw(below: 4) > 0 { faults.insert(.leases) }
+        if faults.contains(.resources), random.draw(below: 4) > 0 { faults.insert(.schedules) }
     }
 
     private mutating func drawDisaster(_ random: inout Randomness) {

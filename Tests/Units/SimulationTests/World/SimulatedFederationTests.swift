@@ -46,6 +46,7 @@ struct SimulatedFederationTests {
     func staysMended(seed: UInt64) {
         let later: Faults = [
             .reconfigurations, .lifecycle, .disasters, .auditRecords, .resources, .clusterRecords, .objects, .partners,
+            .leases, .schedules,
         ]
         let result = SeedRun.result(of: seed, faults: SimulationPlan(seed: seed).faults.subtracting(later))
         #expect(result.violation == nil, "seed \(seed): \(String(describing: result.violation))")
@@ -94,10 +95,16 @@ struct SimulatedFederationTests {
         #expect(result.violation == nil, "\(String(describing: result.violation))")
     }
 
+    @Test func `leases and schedules are played only with their own faults`() throws {
+        let changes = PlanChanges(faults: [.resources, .turnover], clients: 0, placements: ["p1"], trouble: 3000)
+        let events = SeedRun.result(of: try SimulationPlan(seed: 1).changed(by: changes)).events
+        #expect(events[.accountCreated] == 0 && events[.secretRenewed] == 0)
+    }
+
     /// Later faults would give these seeds another course than the one that showed the mistake.
     private static func resultWithoutClusters(of seed: UInt64) -> SimulationResult {
         var plan = SimulationPlan(seed: seed)
-        plan.faults.subtract([.clusterRecords, .objects, .partners])
+        plan.faults.subtract([.clusterRecords, .objects, .partners, .leases, .schedules])
         return SeedRun.result(of: plan)
     }
 
@@ -145,6 +152,10 @@ struct SimulatedFederationTests {
             [.neededVersionRefused, .clusterOverridden, .destructionHeld]
         ),
         (
+            [.leases, .schedules, .resources, .lifecycle, .crashes, .shortLogs],
+            [.accountCreated, .accountRenewed, .accountRemoved, .secretRenewed, .scheduleStopped]
+        ),
+        (
             [.resources, .turnover, .crashes],
             [
                 .versionsFromVault, .keyTrimmed, .keyDeleted, .nameReturned, .nameNotReturned, .formerKeyMeant,
@@ -158,8 +169,7 @@ struct SimulatedFederationTests {
                 .dataKeyErased, .resourceWriteRepeated, .snapshotInstalled, .attachmentRemoved, .creationRepeated,
                 .cancelledAndDisabled, .rotatedAutomatically, .grantReplaced, .credentialRevoked,
                 .credentialRewrapped, .secretConflict, .secretWriteRepeated, .secretVersionDropped, .secretDestroyed,
-                .secretRenewed, .scheduleStopped,
-                .callerUnbound, .partnerRemoved, .accountCreated, .accountRenewed, .accountRemoved,
+                .callerUnbound, .partnerRemoved,
             ]
         ),
     ]
@@ -217,7 +227,7 @@ struct SimulatedFederationTests {
 
     @Test("With all faults together every rare event happens within few seeds") func rareEvents() {
         let everything = Faults.names.reduce(into: Faults()) { $0.insert($1.fault) }
-            .subtracting([.reconfigurations, .disasters, .partners])
+            .subtracting([.reconfigurations, .disasters, .partners, .leases, .schedules])
         var totals = SimulationTotals()
         for seed: UInt64 in 1...30 { totals.add(SeedRun.result(of: seed, faults: everything)) }
         // Among all faults a leader seldom lives long enough to find its disk slow.
