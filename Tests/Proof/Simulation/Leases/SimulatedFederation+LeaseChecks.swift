@@ -14,6 +14,9 @@ extension SimulatedFederation {
             database.pendingIn[lease.account] = first
             checker.require(first == history, "I72", "\(lease.account) is still to be made after a disaster")
         }
+        if let earlier = database.historyWithPendingLease, earlier != history { events.note(.pendingLeaseLost) }
+        let hasPending = leases.contains { $0.state == .pending }
+        database.historyWithPendingLease = hasPending ? history : nil
         // The rows that a disaster leaves differ from the database until a program has compared them.
         guard !plan.hasDisaster || disaster.stage == .ahead else { return }
         for lease in leases where lease.state == .active {

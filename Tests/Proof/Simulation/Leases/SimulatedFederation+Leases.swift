@@ -1,4 +1,3 @@
-import Bytes
 import KeyModel
 import KeyReplication
 import Raft
@@ -7,7 +6,7 @@ import Raft
 /// changes are the production `LeaseEdit`s.
 extension SimulatedFederation {
     private static let mostLeases = 4
-    /// For how many milliseconds a program keeps the database's lock before its session ends.
+    /// For how many true milliseconds a program keeps the database's lock before its session ends.
     private static let lockLife = 600..<1200
 
     func operateLeases() {
@@ -38,16 +37,17 @@ extension SimulatedFederation {
         }
         let lease = leases[random.draw(below: leases.count)]
         let edit: LeaseEdit?
-        if let cause = lease.lapse(at: date) {
-            edit = LeaseEdit.ending(lease, because: cause, now: date)
-        } else if random.draw(below: 4) == 0 {
-            edit = LeaseEdit.ending(lease, because: .revoked, now: date)
-        } else {
-            let end = date + Int64(1000 + random.draw(below: 4000))
-            edit = LeaseEdit.renewing(lease, until: end, in: .postgresql, now: date)
+        switch random.draw(below: 8) {
+        case 0: edit = LeaseEdit.ending(lease, because: .revoked, now: date)
+        // A pending lease lapses within one round trip, so a prompt sweeper would let few become active.
+        case 1: edit = lease.lapse(at: date).flatMap { LeaseEdit.ending(lease, because: $0, now: date) }
+        default: edit = LeaseEdit.renewing(lease, until: date + drawLeaseLife(), in: .postgresql, now: date)
         }
         return edit.map { view.changes(of: $0) }
     }
+
+    /// Ten minutes of the date pass in about one second of the run.
+    private func drawLeaseLife() -> Int64 { Int64(5 + random.draw(below: 20)) * Milliseconds.minute }
 
     private func newLease(at date: Int64) -> AccountLease? {
         let serial = "\(random.next())"
@@ -56,7 +56,7 @@ extension SimulatedFederation {
         }
         return AccountLease(
             id, of: tenant, database: "orders", account: "clv_\(serial)", verifier: "verifier",
-            principal: servicePrincipal, tokenAccessor: "accessor", createdAt: date, expiresAt: date + 3000)
+            principal: servicePrincipal, tokenAccessor: "accessor", createdAt: date, expiresAt: date + drawLeaseLife())
     }
 
     // MARK: Programs

@@ -124,6 +124,9 @@ extension SimulatedFederation {
             let isMarked = Secret(body: row.body)?.hasSchedule == true
             checker.require(isMarked == (expected[row.id] != nil), "I76", "\(row.id.path) is wrong about its schedule")
         }
+        // After a redo, the expected schedules are taken from the rows.
+        let haveSecrets = expected.keys.allSatisfy { wraps.view.resource($0) != nil }
+        checker.require(haveSecrets, "I76", "a schedule has outlived its secret")
     }
 
     /// I77: a schedule that has made no version since the faults have ended, or nil.

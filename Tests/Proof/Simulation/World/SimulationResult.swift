@@ -139,7 +139,7 @@ package enum RareEvent: Int, Hashable, Sendable, CaseIterable {
     case attachmentRemoved, creationRepeated, tagsMerged, cancelledAndDisabled, rotatedAutomatically, grantReplaced
     case credentialRevoked, credentialRewrapped, credentialRestored, revocationRedone
     case callerUnbound, partnerRemoved
-    case accountCreated, accountRenewed, accountRemoved
+    case accountCreated, accountRenewed, accountRemoved, pendingLeaseLost
     case secretConflict, secretWriteRepeated, secretVersionDropped, secretDestroyed, secretDestructionRedone
     case secretRenewed, scheduleStopped
     case droppedByLoss, duplicated, delivered, digestsCompared

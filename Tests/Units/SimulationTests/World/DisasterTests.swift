@@ -28,11 +28,15 @@ struct DisasterTests {
         ),
         ([.restores, .turnover, .resources, .clusterRecords], [.resourcesRestored, .neededVersionRefused]),
         ([.restores, .turnover, .objects], [.objectRestored]),
+        ([.restores, .turnover, .resources, .leases, .schedules], [.pendingLeaseLost, .secretRenewed]),
+        ([.recoveries, .returningDisks, .turnover, .resources, .leases, .schedules], [.pendingLeaseLost]),
         ([.restores, .writeCrashes], [.crashInHistoryStart]),
     ]
 
-    /// Without the kinds whose rarest event takes dozens of seeds.
-    static let quickKinds = kinds.filter { Set($0.events).isDisjoint(with: [.versionReturned, .credentialRestored]) }
+    /// Without the kinds whose rarest event can take dozens of seeds.
+    static let quickKinds = kinds.filter {
+        Set($0.events).isDisjoint(with: [.versionReturned, .credentialRestored, .pendingLeaseLost])
+    }
 
     /// Two placements and two clients, which is enough for every event.
     private static func result(of seed: UInt64, faults: Faults) throws -> SimulationResult {
