@@ -1,6 +1,7 @@
 import KeyModel
 import KeyReplication
 import LeaseOperations
+import LoginOperations
 import MountOperations
 import ServiceCore
 import TestSupport
