@@ -1,7 +1,7 @@
 """Plays claviger-database through gRPC, for tests of the nodes' side that need no database."""
 
 import secrets
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import closing, contextmanager
 from typing import Any
@@ -34,8 +34,8 @@ class Program:
         assert answer.outcome == "ok", answer
         return answer.reply
 
-    def register(self, engine: int = POSTGRESQL) -> Any:
-        roles = [{"name": "shop", "ttl_seconds": 3600, "max_ttl_seconds": 7200}]
+    def register(self, engine: int = POSTGRESQL, names: Sequence[str] = ("shop",)) -> Any:
+        roles = [{"name": name, "ttl_seconds": 3600, "max_ttl_seconds": 7200} for name in names]
         return self.reply("RegisterDatabase", engine=engine, roles=roles).database
 
     def next_work(self) -> list[Any]:
@@ -57,8 +57,8 @@ class Program:
             self.confirm([work], failed=failed)
             return result.result(), work
 
-    def lease(self, caller: Caller | None = None) -> Answer:
-        answer: Answer = self.during(lambda: (caller or self.caller).get(CREDS))[0]
+    def lease(self, caller: Caller | None = None, path: str = CREDS) -> Answer:
+        answer: Answer = self.during(lambda: (caller or self.caller).get(path))[0]
         return answer.ok()
 
 

@@ -7,7 +7,11 @@ struct LeaseWriter: Sendable {
     /// Decides about one lease as it is now. It may run several times, and nil leaves the lease alone.
     typealias Decision = @Sendable (AccountLease, inout ResourceTransaction) throws(KMSError) -> LeaseEdit?
 
-    private static let entriesAtOnce = 8
+    private static let entriesAtOnce = 16
+    /// What a record's effect has for notes, after its summary and before the mark of a cut.
+    private static let bytesForNotes = AuditRecordCodec.textLimit - 128
+    /// The note on a deletion without its path.
+    private static let deletionBytes = "; delete pending-lease  at generation \(UInt64.max)".utf8.count
 
     private let table: LeaseTable
     private let action: Action
@@ -44,10 +48,12 @@ struct LeaseWriter: Sendable {
     ) async throws(KMSError) -> (count: Int, isComplete: Bool) {
         var count = 0
         var rest = ids[...]
+        let size = entrySize(for: ids)
         while !rest.isEmpty {
-            let wave = Array(rest.prefix(Self.entriesAtOnce * LeaseLimits.leasesInEntry))
+            let wave = Array(rest.prefix(Self.entriesAtOnce * size))
             rest = rest.dropFirst(wave.count)
-            for result in await write(wave, outcome: outcome, decide: decide) { count += try result.get() }
+            let results = await write(wave, inEntriesOf: size, outcome: outcome, decide: decide)
+            for result in results { count += try result.get() }
             if let end, end <= ContinuousClock.now { break }
         }
         return (count, rest.isEmpty)
@@ -64,10 +70,19 @@ struct LeaseWriter: Sendable {
         }
     }
 
-    private func write(_ ids: [LeaseID], outcome: String, decide: @escaping Decision) async -> [Result<Int, KMSError>] {
+    /// A redo reads only the start of a long record, so the deletions of all leases of an entry must fit there.
+    private func entrySize(for ids: [LeaseID]) -> Int {
+        let longestID = ids.map { $0.description.utf8.count }.max() ?? 0
+        let noteBytes = Self.deletionBytes + table.tenant.rawValue.utf8.count + 1 + longestID
+        return min(LeaseLimits.leasesInEntry, max(1, Self.bytesForNotes / noteBytes))
+    }
+
+    private func write(_ ids: [LeaseID], inEntriesOf size: Int, outcome: String, decide: @escaping Decision) async
+        -> [Result<Int, KMSError>]
+    {
         await withTaskGroup(of: Result<Int, KMSError>.self) { group in
-            for start in stride(from: 0, to: ids.count, by: LeaseLimits.leasesInEntry) {
-                let batch = Array(ids[start...].prefix(LeaseLimits.leasesInEntry))
+            for start in stride(from: 0, to: ids.count, by: size) {
+                let batch = Array(ids[start...].prefix(size))
                 group.addTask { await writeEntry(batch, outcome: outcome, decide: decide) }
             }
             var results: [Result<Int, KMSError>] = []

@@ -42,8 +42,10 @@ def test_a_recovery_brings_back_neither_a_pending_nor_a_revoked_lease(own_vault_
     vault = site.caller("eu/acme")
     allow_leases(vault)
     with program_of(vault) as program, ThreadPoolExecutor(1) as pool:
-        program.register()
-        kept, revoked = (program.lease().body for _ in range(2))
+        program.register(names=["shop", "batch"])
+        kept = program.lease().body
+        # The record of one entry cannot list so many deletions.
+        revoked = [program.lease(path="database/creds/batch").body["lease_id"] for _ in range(16)]
         request = pool.submit(vault.get, CREDS)
         (creation,) = program.next_work()
         assert creation.step == CREATE
@@ -52,19 +54,22 @@ def test_a_recovery_brings_back_neither_a_pending_nor_a_revoked_lease(own_vault_
         result = {"step": CREATE, "lease_id": creation.lease_id, "revision": creation.revision}
         wait_for("it is confirmed", lambda: program.call("ConfirmDatabaseWork", results=[result]).outcome == "ok")
         request.result()
-        for lease_id in (creation.lease_id, revoked["lease_id"]):
-            site.claviger(f"lease revoke eu/acme/{lease_id} --no-wait")
+        site.claviger(f"lease revoke eu/acme/{creation.lease_id} --no-wait")
+        site.claviger("lease revoke --prefix eu/acme/database/creds/batch --no-wait")
 
     def exported():
         (site.folder / "eu.jsonl").unlink(missing_ok=True)
         site.claviger("audit export eu --jurisdiction EU --file eu.jsonl", check=False)
-        return any(f"delete lease acme/{revoked['lease_id']}" in record["effect"] for record in evidence.records())
+        effects = " ".join(record["effect"] for record in evidence.records())
+        return all(f"delete lease acme/{lease_id}" in effects for lease_id in revoked)
 
-    wait_for("the export has the revocation", exported)
+    wait_for("the export has the revocations", exported)
     lose(site.federation, "eu-west", "eu-central")
     site.claviger("local start eu-north --timeout 1", check=False)
     evidence.insist("placement recover --directory --yes")
-    evidence.insist("placement recover eu --audit eu.jsonl --redo --yes")
+    recovery = evidence.insist("placement recover eu --audit eu.jsonl --redo --yes")
+    assert "leases ended: revoked" in recovery.text + recovery.stderr
+    assert "make this change again" not in recovery.text + recovery.stderr
 
     with program_of(vault, "eu-north") as program:
         accounts = wait_for("the placement serves", lambda: program.call("ListDatabaseAccounts").reply)

@@ -1,11 +1,13 @@
 import KeyModel
 
 extension AuditLine {
-    /// Whether the record is of a write to leases, and to nothing else.
+    /// Whether the record is of a write to leases. Such a write changes nothing else, so the first note decides. The
+    /// last one may be cut off.
     var changesOnlyLeases: Bool {
         let kinds: [Substring] = ["pending-lease", "lease", "ended-lease", "lease-renewal"]
-        let notes = effect.split(separator: ";").dropFirst().map { $0.split(separator: " ") }
-        return changesResources && !notes.isEmpty && notes.allSatisfy { $0.count > 1 && kinds.contains($0[1]) }
+        guard changesResources, let note = effect.split(separator: ";").dropFirst().first else { return false }
+        let words = note.split(separator: " ")
+        return words.count > 1 && kinds.contains(words[1])
     }
 
     /// Whether the loss of this write concerns nobody, as that of a login. Thousands of such writes would hide the

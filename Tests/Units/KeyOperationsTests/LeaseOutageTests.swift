@@ -1,0 +1,36 @@
+import Audit
+import KeyModel
+import KeyReplication
+import LeaseOperations
+import ServiceCore
+import Synchronization
+import TestSupport
+import Testing
+
+extension Operations {
+    @Suite("Leases in outages, in emergencies, and among callers who share a role")
+    struct LeaseOutageTests {
+        @Test(arguments: [1, 128])
+        func `a redo finds every lease of a revocation in the records`(roleBytes: Int) async throws {
+            try await LeaseSite.run { site in
+                let role = String(repeating: "r", count: roleBytes)
+                try await site.register(roles: [role])
+                var expected: Set<ResourceID> = []
+                for _ in 0..<LeaseLimits.leasesInEntry {
+                    let lease = try await site.lease(role)
+                    expected.insert(lease.rowID)
+                }
+                try await site.revoke(all: "eu/acme/database")
+                try await eventually("the records list all deletions") {
+                    var deleted: Set<ResourceID> = []
+                    for record in try site.node.records() {
+                        for change in RepeatedChange.deletions(inEffect: record.effect, kinds: .shipped) {
+                            if case .deleteResource(let id, _) = change { deleted.insert(id) }
+                        }
+                    }
+                    return expected.isSubset(of: deleted)
+                }
+            }
+        }
+    }
+}
