@@ -32,5 +32,18 @@ extension Operations {
                 }
             }
         }
+
+        @Test func `the end of a lease adds no byte, so a full quota cannot refuse it`() async throws {
+            try await LeaseSite.run { site in
+                let lease = try await site.lease()
+                for cause in AccountLease.Cause.allCases {
+                    let edit = try #require(LeaseEdit.ending(lease, because: cause, now: lease.createdAt))
+                    let put = try #require(edit.writes.last)
+                    let row = Resource(put.id, body: put.body ?? [])
+                    #expect(row.body.count == lease.body.count)
+                    #expect(AccountLease(stored: row)?.cause == cause)
+                }
+            }
+        }
     }
 }

@@ -22,7 +22,7 @@ package struct AccountLease: Hashable, Sendable {
         }
     }
 
-    /// Why a lease has ended. The raw values are stored, and callers read them.
+    /// Why a lease has ended. Callers read the raw values.
     package enum Cause: String, Hashable, Sendable, CaseIterable {
         case expired, revoked
         case tokenEnded = "token ended"
@@ -30,6 +30,20 @@ package struct AccountLease: Hashable, Sendable {
         case notCreated = "not created"
         case creationFailed = "creation failed"
         case accountMissing = "account missing"
+
+        /// What a row has for the cause. A running lease has zero there, so its end needs no room in any quota.
+        var number: UInt8 {
+            switch self {
+            case .expired: 1
+            case .revoked: 2
+            case .tokenEnded: 3
+            case .notCreated: 4
+            case .creationFailed: 5
+            case .accountMissing: 6
+            }
+        }
+
+        static func numbered(_ number: UInt8) -> Cause? { allCases.first { $0.number == number } }
     }
 
     package let id: LeaseID
@@ -75,13 +89,13 @@ package struct AccountLease: Hashable, Sendable {
             let id = LeaseID(resource.id.name), let tenant = resource.id.tenant, reader.expect([LeaseFields.format]),
             let database = LeaseFields.text(from: &reader), let account = LeaseFields.text(from: &reader),
             let verifier = LeaseFields.text(from: &reader), let principal = LeaseFields.text(from: &reader),
-            let accessor = LeaseFields.text(from: &reader), let word = LeaseFields.text(from: &reader),
+            let accessor = LeaseFields.text(from: &reader), let number = reader.integer(UInt8.self),
             let createdAt = LeaseFields.date(from: &reader), let expiresAt = LeaseFields.date(from: &reader),
             let renewedAt = LeaseFields.date(from: &reader), let endedAt = LeaseFields.date(from: &reader),
             reader.isAtEnd
         else { return nil }
-        let cause = Cause(rawValue: word)
-        let hasFittingCause = state == .ended ? cause != nil : word.isEmpty
+        let cause = Cause.numbered(number)
+        let hasFittingCause = state == .ended ? cause != nil : number == 0
         guard hasFittingCause, verifier.isEmpty == (state != .pending) else { return nil }
         self.init(
             id, of: tenant, database: database, account: account, verifier: verifier, principal: principal,
@@ -95,9 +109,8 @@ package struct AccountLease: Hashable, Sendable {
 
     package var body: [UInt8] {
         var bytes = [LeaseFields.format]
-        for text in [database, account, verifier, principal, tokenAccessor, cause?.rawValue ?? ""] {
-            LeaseFields.append(text, to: &bytes)
-        }
+        for text in [database, account, verifier, principal, tokenAccessor] { LeaseFields.append(text, to: &bytes) }
+        bytes.append(cause?.number ?? 0)
         for date in [createdAt, expiresAt, renewedAt, endedAt] { bytes.append(bigEndian: date) }
         return bytes
     }

@@ -32,12 +32,12 @@ enum LeaseDecoders {
 
     private static func row(in state: AccountLease.State) -> FuzzedDecoder {
         let verifier = state == .pending ? "*00" : ""
-        let cause = state == .ended ? AccountLease.Cause.revoked.rawValue : ""
+        let cause: UInt8 = state == .ended ? 2 : 0
         return .body(
             "\(state.rawValue)-lease-row",
             seeds: {
-                let texts = BodySeed().texts("orders", "clv_a", verifier, "spiffe://d/a", "accessor", cause)
-                return [texts.numbers(1000, 2000, 0, 0, as: Int64.self).bytes]
+                let texts = BodySeed().texts("orders", "clv_a", verifier, "spiffe://d/a", "accessor")
+                return [texts.numbers(cause, as: UInt8.self).numbers(1000, 2000, 0, 0, as: Int64.self).bytes]
             },
             rewriting: { body in
                 let id = ResourceID(kind: state.kind, tenant: try? TenantName("acme"), name: "database/creds/shop/7f")
