@@ -45,5 +45,22 @@ extension Operations {
                 }
             }
         }
+
+        @Test func `whoever may not revoke a lease cannot shorten it`() async throws {
+            try await LeaseSite.run(engine: .mariadb) { site in
+                let lease = try await site.lease()
+                let eve = "spiffe://claviger.local/workload/eve"
+                try await site.allow([.createLease], to: eve, on: "database/*")
+                var isShortened: [Bool] = []
+                for principal in [eve, LeaseSite.user] {
+                    _ = try await site.leases.renew(
+                        lease.id, by: 600, of: lease.tenant, in: site.federation.eu,
+                        context: site.node.context(principal))
+                    let listed = try await site.list()
+                    isShortened.append(listed[0].expiresAt < lease.expiresAt)
+                }
+                #expect(isShortened == [false, true])
+            }
+        }
     }
 }

@@ -25,7 +25,7 @@ extension LeaseService {
             try core.throttle(tenant: tenant, key: nil, now: monotonicNow(), call: &call)
             var isCapped = false
             try await table.resources.write(request: "renew lease", idempotencyKey: [], call: &call) { transaction, _ in
-                isCapped = try stageRenewal(of: id, by: increment, in: table, &transaction)
+                isCapped = try stageRenewal(of: id, by: increment, for: context, in: table, &transaction)
             }
             let confirmed = try await table.wait(until: call.context.deadline) { () throws(KMSError) -> AccountLease? in
                 try confirmedLease(id, in: table)
@@ -44,7 +44,8 @@ extension LeaseService {
 
     /// Returns whether the role's maximum has shortened the renewal.
     private func stageRenewal(
-        of id: LeaseID, by increment: Int64, in table: LeaseTable, _ transaction: inout ResourceTransaction
+        of id: LeaseID, by increment: Int64, for context: RequestContext, in table: LeaseTable,
+        _ transaction: inout ResourceTransaction
     ) throws(KMSError) -> Bool {
         let found = try AccountLease.find(id, of: table.tenant) { transaction.resource($0) }
         guard let lease = found, lease.state != .pending else { throw KMSError(.invalidRequest, "lease not found") }
@@ -60,13 +61,18 @@ extension LeaseService {
         // The bound only keeps the product from overflowing.
         let seconds = increment == 0 ? terms.ttl : min(increment, terms.maximumTTL + 1)
         let wanted = now + seconds * 1000
-        let end = min(wanted, latest)
+        let granted = min(wanted, latest)
+        // An earlier end is a revocation, and the name of an account gives the ID of its lease away.
+        let mayShorten =
+            lease.principal == context.principal
+            || core.permits(.revokeLease, on: table.target(id.path), at: table.runtime, in: context)
+        let end = mayShorten ? granted : max(granted, lease.expiresAt)
         guard let edit = LeaseEdit.renewing(lease, until: end, in: terms.database.registration.engine, now: now) else {
             throw KMSError.leaseExpired
         }
         transaction.stage(edit)
         transaction.summary = "lease of account \(lease.account) renewed for \((end - now + 999) / 1000) s"
-        return end < wanted
+        return granted < wanted
     }
 
     /// Nil while the database has yet to confirm the lease's end.
