@@ -62,5 +62,20 @@ extension Operations {
                 #expect(isShortened == [false, true])
             }
         }
+
+        @Test func `a forced revocation ends a lease before it deletes it, so that the database hears of it`()
+            async throws
+        {
+            try await LeaseSite.run { site in
+                _ = try await site.lease()
+                let revocation = try await site.revoke(all: "eu/acme/database", isForced: true)
+                #expect([revocation.revoked, revocation.awaitingRemoval] == [1, 0])
+                #expect(try await site.list().isEmpty)
+                try await eventually("the records have both steps") {
+                    let effects = try site.node.records().map(\.effect).joined()
+                    return effects.contains("1 lease ended: revoked") && effects.contains("delete ended-lease")
+                }
+            }
+        }
     }
 }

@@ -79,7 +79,7 @@ struct LeaseCommand: ParsableCommand {
             if left > 0 { text += "; \(left.counted("account awaits its", "accounts await their")) removal" }
             try federation.output.item(Row(scope: name, revoked: answer.revoked, awaitingRemoval: left), text: text)
             if force, answer.revoked > 0 {
-                Console.complain("warning: the accounts stay until claviger-database runs again, or you drop them")
+                Console.complain("warning: accounts may stay until claviger-database runs again, or you drop them")
             }
             guard left > 0, !noWait else { return }
             throw CommandFailure(

@@ -17,6 +17,7 @@ package struct LeaseRevocation: Sendable {
 extension LeaseService {
     /// Leaves the caller's deadline room for the answer.
     private static let timeForAnswer = Duration.milliseconds(100)
+    private static let waitBeforeForce = Duration.seconds(2)
 
     /// Ends one lease. An unknown one is no error. Whoever may lease a role may also end its own leases of that role.
     package func revoke(
@@ -33,8 +34,8 @@ extension LeaseService {
         }
     }
 
-    /// Ends the leases in a scope, for about `time` at most. With `isForced` it deletes them without the confirmation
-    /// of their database.
+    /// Ends the leases in a scope, for about `time` at most. With `isForced` it then deletes those whose removal
+    /// the database has not confirmed.
     package func revoke(
         _ scope: LeaseScope, isForced: Bool, within time: Duration, wait: Duration, context: RequestContext
     ) async throws(KMSError) -> LeaseRevocation {
@@ -47,15 +48,21 @@ extension LeaseService {
             let leases = try table.leases(prefix: scope.path).filter { scope.contains($0.id) }
             let writer = try LeaseWriter(table, for: call)
             let end = ContinuousClock.now + time
+            let running = leases.filter { $0.state != .ended }.map(\.id)
             guard isForced else {
-                let running = leases.filter { $0.state != .ended }.map(\.id)
                 let ended = try await writer.end(running, because: .revoked, until: end)
                 return try await finish(leases.map(\.id), ended, in: table, wait: wait, call: &call)
             }
-            let deleted = try await writer.edit(leases.map(\.id), outcome: "deleted by force", until: end) { lease, _ in
+            // A database that still answers removes the accounts now. Without leases they would last until its sweep.
+            try await writer.end(running, because: .revoked, until: end - time / 2)
+            _ = try await awaitRemoval(of: running, in: table, wait: min(wait, Self.waitBeforeForce), context: context)
+            var left: [LeaseID] = []
+            for lease in leases where try table.lease(lease.id) != nil { left.append(lease.id) }
+            let deleted = try await writer.edit(left, outcome: "deleted by force", until: end) { lease, _ in
                 LeaseEdit.forgetting(lease)
             }
-            return try await finish([], deleted, in: table, wait: .zero, call: &call)
+            let gone = (count: leases.count - left.count + deleted.count, isComplete: deleted.isComplete)
+            return try await finish([], gone, in: table, wait: .zero, call: &call)
         }
     }
 
@@ -64,13 +71,21 @@ extension LeaseService {
     ) async throws(KMSError) -> LeaseRevocation {
         // Otherwise the entries have the records, which name the leases.
         if done.count == 0 { call.record.effect = "no lease to revoke" } else { call.omitRecord() }
+        let left = try await awaitRemoval(
+            of: ids, in: table, wait: done.isComplete ? wait : .zero, context: call.context)
+        return LeaseRevocation(revoked: done.count, awaitingRemoval: left, isComplete: done.isComplete)
+    }
+
+    /// Returns how many of the leases have ended and still wait for their removal.
+    private func awaitRemoval(of ids: [LeaseID], in table: LeaseTable, wait: Duration, context: RequestContext)
+        async throws(KMSError) -> Int
+    {
         var left = ids.map { ResourceID(kind: .endedLease, tenant: table.tenant, name: $0.description) }
-        let patience = done.isComplete ? wait : .zero
-        let deadline = min(ContinuousClock.now + patience, call.context.deadline - Self.timeForAnswer)
+        let deadline = min(ContinuousClock.now + wait, context.deadline - Self.timeForAnswer)
         _ = try await table.wait(until: deadline) { () throws(KMSError) -> Bool? in
             left.removeAll { table.runtime.view.resource($0) == nil }
             return left.isEmpty ? true : nil
         }
-        return LeaseRevocation(revoked: done.count, awaitingRemoval: left.count, isComplete: done.isComplete)
+        return left.count
     }
 }
