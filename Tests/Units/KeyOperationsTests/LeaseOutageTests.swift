@@ -77,5 +77,29 @@ extension Operations {
                 }
             }
         }
+
+        @Test func `a lease that no leader has ended is overdue too`() async throws {
+            try await LeaseSite.run { site in
+                let lease = try await site.lease()
+                let view = try #require(site.node.runtime).view
+                let due = lease.expiresAt + LeaseLimits.removalGrace
+                #expect([view.overdueLeases(at: due), view.overdueLeases(at: due + 1)] == [0, 1])
+                #expect([lease.isOverdue(at: due), lease.isOverdue(at: due + 1)] == [false, true])
+            }
+        }
+
+        @Test func `a lease that expires before its account exists is a timeout for its caller`() async throws {
+            try await LeaseSite.run { site in
+                async let refused = refusal { try await site.request() }
+                _ = try await site.nextStep()
+                site.node.clocks.wall.store(Milliseconds.hour, ordering: .relaxed)
+                let sweeper = LeaseSweeper(core: site.node.core, trustDomain: "d") { _, _ in }
+                let task = Task { await sweeper.run(every: .milliseconds(10)) }
+                defer { task.cancel() }
+                let error = await refused
+                #expect(error?.code == .deadlineExceeded)
+                #expect(try await site.nextStep().lease.cause == .notCreated)
+            }
+        }
     }
 }

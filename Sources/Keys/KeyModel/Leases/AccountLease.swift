@@ -121,13 +121,17 @@ package struct AccountLease: Hashable, Sendable {
 
     /// Why the date alone ends the lease; nil if it does not, or if the lease has ended.
     package func lapse(at now: Int64) -> Cause? {
-        guard state != .ended else { return nil }
-        if expiresAt <= now { return .expired }
-        return state == .pending && createdAt + LeaseLimits.longestPending <= now ? .notCreated : nil
+        switch state {
+        case .pending: return min(expiresAt, createdAt + LeaseLimits.longestPending) <= now ? .notCreated : nil
+        case .active: return expiresAt <= now ? .expired : nil
+        case .ended: return nil
+        }
     }
 
-    /// Whether the account should have been removed long ago.
-    package func isOverdue(at now: Int64) -> Bool { state == .ended && endedAt + LeaseLimits.removalGrace < now }
+    /// Whether the account should have been removed long ago. That includes a lease which no leader could end in time.
+    package func isOverdue(at now: Int64) -> Bool {
+        (state == .ended ? endedAt : expiresAt) + LeaseLimits.removalGrace < now
+    }
 }
 
 extension AccountLease {

@@ -41,7 +41,7 @@ package struct LeaseRow: Encodable {
     }
 
     private var condition: String {
-        guard let endCause else { return state }
+        guard let endCause else { return overdue ? "\(state), end OVERDUE" : state }
         return "\(endCause), removal \(overdue ? "OVERDUE" : "pending")"
     }
 

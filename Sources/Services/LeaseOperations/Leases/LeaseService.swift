@@ -106,7 +106,7 @@ package struct LeaseService: Sendable {
         if let lease, lease.state == .active, lease.lapse(at: core.wallClock()) == nil, !Task.isCancelled {
             return lease
         }
-        if let lease, lease.state != .ended {
+        if let lease, lease.state != .ended || lease.cause == .notCreated {
             _ = try? await LeaseWriter(own: table, within: Self.timeToGiveUp).end([id], because: .notCreated)
             throw KMSError(
                 .deadlineExceeded,

@@ -41,6 +41,7 @@ enum LeaseDecoders {
             },
             rewriting: { body in
                 let id = ResourceID(kind: state.kind, tenant: try? TenantName("acme"), name: "database/creds/shop/7f")
+                _ = LeaseOutline(body: body)?.isOverdue(at: 0)
                 return AccountLease(stored: Resource(id, body: body))?.body
             })
     }

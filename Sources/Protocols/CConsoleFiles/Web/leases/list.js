@@ -25,6 +25,7 @@ import { ago, badge, button, emptyState, toast } from "../lib/ui.js";
 
 /** @param {Lease} row */
 function condition(row) {
+  if (row.state !== "ended" && row.overdue) return badge("bad", "end overdue");
   if (row.state === "active") return badge("good", "active");
   if (row.state !== "ended") return badge("info", row.state);
   return [row.overdue ? badge("bad", "removal overdue") : badge("warning", "being removed"), " ", row.endCause];
