@@ -46,6 +46,7 @@ package final class VaultEndpoint: HTTPService {
     private let transitRoutes: RouteTable
     private let databaseRoutes: RouteTable
     private let limit = ConcurrencyLimit(total: 512, reserve: ConcurrencyLimit.Reserve(perOwner: 8, total: 768))
+    private let databaseLimit = ConcurrencyLimit(total: 384, reserve: ConcurrencyLimit.Reserve(perOwner: 8, total: 512))
     /// A flood of logins leaves room for callers with a token.
     private let anonymousLimit = ConcurrencyLimit(total: 256)
     /// Requests with an unknown token or mount that wait for a quorum. Their connections cannot be evicted meanwhile.
@@ -120,7 +121,8 @@ package final class VaultEndpoint: HTTPService {
             }
             switch try destination(of: head, for: caller) {
             case .route(let match, let mount):
-                run(VaultRequest(exchange, head: head, match: match, caller: caller, mount: mount), within: limit)
+                let request = VaultRequest(exchange, head: head, match: match, caller: caller, mount: mount)
+                run(request, within: match.route.kind == .awaitsDatabase ? databaseLimit : limit)
             case .answer(let response): exchange.respond(response)
             case .unknownMount:
                 guard isConfirmed else { return try retryAfterQuorumRead(exchange, head: head, of: runtime) }

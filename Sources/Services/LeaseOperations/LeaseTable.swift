@@ -13,6 +13,7 @@ struct LeaseTable: Sendable {
     /// A waiting call looks at its deadline and its caller at least so often.
     private static let longestWait = Duration.milliseconds(250)
     private static let shortestPause = Duration.milliseconds(2)
+    private static let longestPause = Duration.milliseconds(50)
 
     let core: NodeCore
     let runtime: PlacementRuntime
@@ -73,6 +74,17 @@ struct LeaseTable: Sendable {
         try leases(prefix: LeaseID.folder(in: database.mount)).filter { $0.database == database.name }
     }
 
+    /// Whether so many leases ended because the database did not create their accounts, and still wait for it.
+    func hasUnansweredLeases(of database: DatabasePath, atLeast limit: Int) -> Bool {
+        guard runtime.view.resourceCount(of: .endedLease, tenant: tenant) >= limit else { return false }
+        let ended = rows(of: .endedLease, prefix: LeaseID.folder(in: database.mount))
+        let count = ended.count { row in
+            guard let lease = LeaseOutline(body: row.body) else { return false }
+            return lease.cause == .notCreated && lease.belongs(to: database)
+        }
+        return count >= limit
+    }
+
     /// In all states.
     var leaseCount: Int {
         AccountLease.State.allCases.reduce(0) { $0 + runtime.view.resourceCount(of: $1.kind, tenant: tenant) }
@@ -83,14 +95,16 @@ struct LeaseTable: Sendable {
     func wait<Value>(
         until deadline: ContinuousClock.Instant, for probe: () throws(KMSError) -> Value?
     ) async throws(KMSError) -> Value? {
+        let start = ContinuousClock.now
         while true {
             let next = LogIndex(runtime.status.applied.rawValue + 1)
             let began = ContinuousClock.now
             if let value = try probe() { return value }
             let now = ContinuousClock.now
             guard now < deadline, !Task.isCancelled else { return nil }
-            // A busy placement must not keep a long probe running all the time.
-            try? await Task.sleep(for: max(Self.shortestPause, (now - began) * 4))
+            // In a busy placement, neither a long probe nor hundreds of long waits may run all the time.
+            let pause = max(Self.shortestPause, (now - began) * 4, min(Self.longestPause, (now - start) / 20))
+            try? await Task.sleep(for: pause)
             let timeout = max(Self.shortestPause, min(Self.longestWait, deadline - ContinuousClock.now))
             try? await core.cluster.waitApplied(next, of: runtime.group, timeout: timeout)
         }

@@ -1,6 +1,10 @@
 """Leases while claviger-database is away, and after a recovery."""
 
+import ssl
 from concurrent.futures import ThreadPoolExecutor
+from contextlib import ExitStack
+from http.client import HTTPSConnection
+from urllib.parse import urlsplit
 
 from disasters import lose
 from health_probes import await_finding, probe
@@ -34,6 +38,26 @@ def test_without_the_program_callers_get_503_and_removals_become_overdue(own_vau
         await_finding(site.federation, "warning", "lease", "eu")
         program.confirm(program.next_work())
         assert shows(site, "eu-west", f"{overdue}0")
+
+
+def test_callers_that_wait_for_a_database_leave_room_for_other_calls(own_vault_site):
+    site = own_vault_site
+    vault = site.caller("eu/acme")
+    allow_leases(vault)
+    with program_of(vault) as program:
+        program.register()
+    vault.post("secret/data/shop", {"data": {"password": "kept"}}).ok()
+    context = ssl.create_default_context(cafile=site.authority)
+    with ExitStack() as cleanup:
+        # They are more than the calls that may run at a node.
+        waiting = [HTTPSConnection(urlsplit(vault.url).netloc, context=context) for _ in range(520)]
+        for connection in waiting:
+            cleanup.callback(connection.close)
+            connection.connect()
+        for connection in waiting:
+            connection.request("GET", f"/v1/{CREDS}", headers={"X-Vault-Token": vault.token})
+        wait_for("hundreds of requests wait", lambda: len(site.json("lease list eu/acme")) >= 300)
+        assert vault.get("secret/data/shop").data["data"] == {"password": "kept"}
 
 
 def test_a_recovery_brings_back_neither_a_pending_nor_a_revoked_lease(own_vault_site):

@@ -101,5 +101,26 @@ extension Operations {
                 #expect(try await site.nextStep().lease.cause == .notCreated)
             }
         }
+
+        @Test func `a database that does not answer gets no further leases, and leaves room for others`() async throws {
+            try await LeaseSite.run { site in
+                let stock = "eu/acme/database/config/stock"
+                try await site.register(stock, roles: ["stock"])
+                let limited = LeaseService(core: site.node.core, trustDomain: "d", unansweredOfDatabase: 1)
+                _ = await refusal { try await site.request(within: .seconds(2)) }
+                let error = await refusal {
+                    try await limited.create(
+                        role: "shop", in: "database", for: site.token, context: site.node.context())
+                }
+                #expect(error?.code == .deadlineExceeded)
+                #expect(try await site.list().count == 1)
+
+                async let other = limited.create(
+                    role: "stock", in: "database", for: site.token, context: site.node.context())
+                try await site.confirm([site.nextStep(of: stock)], of: stock)
+                let account = try await other
+                #expect(account.lease.state == .active)
+            }
+        }
     }
 }

@@ -2,6 +2,8 @@
 package enum LeaseLimits {
     /// In all states. Each node counts by its own replica, so the calls that are under way can exceed it.
     package static let leasesOfTenant = 10_000
+    /// The leases of one database that ended because it did not answer, and that still wait for it.
+    package static let unansweredOfDatabase = 500
     package static let databasesOfTenant = 64
     package static let rolesOfDatabase = 100
     /// 768 hours in seconds.

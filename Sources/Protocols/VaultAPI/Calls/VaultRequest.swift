@@ -55,7 +55,7 @@ final class VaultRequest: IncomingCall {
         return switch match.route.kind {
         case .use: .fair(tenant: flow, executor: executor)
         case .shortWrite: .immediate(executor: executor)
-        case .other: .fairStart(tenant: flow)
+        case .other, .awaitsDatabase: .fairStart(tenant: flow)
         case .anonymous: .immediate()
         }
     }

@@ -11,6 +11,8 @@ struct VaultRoute: Sendable {
         case shortWrite
         /// Requires a token, and may wait long. It runs on the task pool.
         case other
+        /// As `other`, but it waits for a database. Such calls have a limit of their own, which an outage fills.
+        case awaitsDatabase
         /// The frame ignores any token. The route finds its placement and checks its caller by itself.
         case anonymous
     }

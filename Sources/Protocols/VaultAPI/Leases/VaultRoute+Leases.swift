@@ -3,7 +3,9 @@ import KeyModel
 extension VaultRoute {
     /// The routes of a mount for databases, relative to the mount.
     static let databases = [
-        VaultRoute(.read, "creds/:role", name: "createLease", action: .createLease) { try await $0.createLease() }
+        VaultRoute(.read, "creds/:role", name: "createLease", action: .createLease, kind: .awaitsDatabase) {
+            try await $0.createLease()
+        }
     ]
 
     /// The routes of `sys/leases/`.
@@ -14,7 +16,7 @@ extension VaultRoute {
         VaultRoute(.list, "sys/leases/lookup/*prefix", name: "listLeases", action: .listLeases) {
             try await $0.listLeases()
         },
-        VaultRoute(.write, "sys/leases/renew/*id", name: "renewLease", action: .createLease) {
+        VaultRoute(.write, "sys/leases/renew/*id", name: "renewLease", action: .createLease, kind: .awaitsDatabase) {
             try await $0.renewLease()
         },
         VaultRoute(.write, "sys/leases/revoke/*id", name: "revokeLease", action: .revokeLease) {

@@ -114,6 +114,8 @@ extension DatabaseService {
             var queue: [DatabaseWork] = []
             for row in table.rows(of: kind, prefix: LeaseID.folder(in: path.mount)) {
                 guard queue.count < stepsAtOnce else { break }
+                // Another database of the mount may be down, with thousands of leases that wait for it.
+                if LeaseOutline(body: row.body)?.belongs(to: path) == false { continue }
                 guard !seen.contains(row.id.name), let id = LeaseID(row.id.name), let lease = try table.lease(id),
                     lease.database == path.name,
                     let work = DatabaseWork(for: lease, read: { table.runtime.view.resource($0) })

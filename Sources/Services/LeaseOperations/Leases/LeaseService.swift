@@ -29,11 +29,16 @@ package struct LeaseService: Sendable {
     let mounts: MountService
     let tokens: TokenService
     private let leasesOfTenant: Int
+    private let unansweredOfDatabase: Int
 
-    /// Only tests have another limit.
-    package init(core: NodeCore, trustDomain: String, leasesOfTenant: Int = LeaseLimits.leasesOfTenant) {
+    /// Only tests have other limits.
+    package init(
+        core: NodeCore, trustDomain: String, leasesOfTenant: Int = LeaseLimits.leasesOfTenant,
+        unansweredOfDatabase: Int = LeaseLimits.unansweredOfDatabase
+    ) {
         self.core = core
         self.leasesOfTenant = leasesOfTenant
+        self.unansweredOfDatabase = unansweredOfDatabase
         mounts = MountService(core: core)
         tokens = TokenService(core: core, trustDomain: trustDomain)
     }
@@ -75,13 +80,20 @@ package struct LeaseService: Sendable {
             try call.confirmAbsence(of: "the role", in: table.runtime.name)
             throw KMSError(.invalidRequest, "unknown role: \(id.role)")
         }
+        let database = terms.database
+        // Callers that retry during an outage would otherwise take all leases from the tenant's other databases.
+        guard !table.hasUnansweredLeases(of: database.path, atLeast: unansweredOfDatabase) else {
+            throw KMSError(
+                .deadlineExceeded,
+                "the database has not answered \(unansweredOfDatabase) earlier requests, and gets no more until it "
+                    + "does: check that claviger-database runs and reaches its database")
+        }
         guard table.leaseCount < leasesOfTenant else {
             throw KMSError(
                 .quotaExceeded,
                 "a tenant has at most \(leasesOfTenant) leases, including those that wait for their removal: revoke "
                     + "some, shorten their ttl, or start claviger-database")
         }
-        let database = terms.database
         let verifier: String? =
             switch database.registration.engine {
             case .postgresql: password.scramVerifier()
