@@ -57,11 +57,10 @@ package struct LeaseSweeper: Sendable {
         guard runtime.status.isLeader, view.rules.stage == nil, view.damage == nil,
             kinds.contains(where: { view.resourceCount(of: $0) > 0 })
         else { return .settled }
-        let began = ContinuousClock.now
-        guard earliest <= began else { return .soon }
-        let due = try await dueLeases(at: runtime)
-        let now = ContinuousClock.now
-        earliest = now + min((now - began) * Self.restFactor, Trigger.resync)
+        guard earliest <= ContinuousClock.now else { return .soon }
+        var readingTime = Duration.zero
+        let due = try await dueLeases(at: runtime, adding: &readingTime)
+        earliest = ContinuousClock.now + min(readingTime * Self.restFactor, Trigger.resync)
         if !due.isEmpty {
             // An end cannot be undone, so it does not rest on rows that lack the renewal of a token.
             try await core.quorumRead(of: runtime, in: core.ownContext)
@@ -73,19 +72,24 @@ package struct LeaseSweeper: Sendable {
         return .soon
     }
 
-    private func dueLeases(at runtime: PlacementRuntime) async throws(KMSError) -> [Due] {
+    /// `readingTime` leaves out the waits for a thread, or a busy node would rest nine times as long as those too.
+    private func dueLeases(at runtime: PlacementRuntime, adding readingTime: inout Duration) async throws(KMSError)
+        -> [Due]
+    {
         var due: [Due] = []
         var validity: [TokenName: Bool] = [:]
         for kind in [ResourceKindNumber.pendingLease, .activeLease] {
             var page: [Resource] = []
             repeat {
+                let began = ContinuousClock.now
                 page = runtime.view.resources(.all(kind), after: page.last?.id, limit: Self.rowsAtOnce)
                 // One damaged row must not keep the other leases from ending.
                 for lease in page.compactMap({ AccountLease(stored: $0) }) {
                     guard let cause = try reasonToEnd(lease, at: runtime, knowing: &validity) else { continue }
                     due.append(Due(lease: lease, cause: cause))
                 }
-                await Task.yield()
+                readingTime += ContinuousClock.now - began
+                if page.count == Self.rowsAtOnce { await Task.yield() }
             } while page.count == Self.rowsAtOnce
         }
         return due
