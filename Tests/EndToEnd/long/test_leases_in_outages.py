@@ -1,5 +1,6 @@
 """Leases while claviger-database is away, and after a recovery."""
 
+import json
 import ssl
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack
@@ -12,6 +13,7 @@ from lease_site import CREATE, CREDS, allow_leases, program_of
 from restore_site import RestoreSite
 
 from local_federation import wait_for
+from local_federation.waiting import PATIENCE_SECONDS
 
 
 def shows(site, node, series):
@@ -48,9 +50,10 @@ def test_callers_that_wait_for_a_database_leave_room_for_other_calls(own_vault_s
         program.register()
     vault.post("secret/data/shop", {"data": {"password": "kept"}}).ok()
     context = ssl.create_default_context(cafile=site.authority)
+    address = urlsplit(vault.url).netloc
     with ExitStack() as cleanup:
         # They are more than the calls that may run at a node.
-        waiting = [HTTPSConnection(urlsplit(vault.url).netloc, context=context) for _ in range(520)]
+        waiting = [HTTPSConnection(address, context=context, timeout=PATIENCE_SECONDS) for _ in range(520)]
         for connection in waiting:
             cleanup.callback(connection.close)
             connection.connect()
@@ -91,9 +94,9 @@ def test_a_recovery_brings_back_neither_a_pending_nor_a_revoked_lease(own_vault_
     lose(site.federation, "eu-west", "eu-central")
     site.claviger("local start eu-north --timeout 1", check=False)
     evidence.insist("placement recover --directory --yes")
-    recovery = evidence.insist("placement recover eu --audit eu.jsonl --redo --yes")
-    assert "leases ended: revoked" in recovery.text + recovery.stderr
-    assert "make this change again" not in recovery.text + recovery.stderr
+    recovery = evidence.insist("placement recover eu --audit eu.jsonl --redo --yes --output json")
+    lost = [row for row in json.loads(recovery.stdout)["later"] if row["action"] == "revokeLease"]
+    assert {(row["repeatable"], row["note"]) for row in lost} == {(True, None)}
 
     with program_of(vault, "eu-north") as program:
         accounts = wait_for("the placement serves", lambda: program.call("ListDatabaseAccounts").reply)
