@@ -16,10 +16,8 @@ package struct MariaDBDriver: DatabaseDriver {
                 lock_wait_timeout = \(SessionLimits.lockWaitSeconds),
                 max_statement_time = \(SessionLimits.statementSeconds)
             """)
-        // A replica may lag, and its missing accounts would end their leases.
-        guard ["0", "OFF"].contains(try connection.run("SELECT @@read_only").first) else {
-            throw DatabaseError(.disconnected, "this MariaDB is read-only; connect to the primary")
-        }
+        let session = MariaDBSession(connection, accountHost: server.accountHost)
+        try session.requirePrimary()
         do {
             // Without PROCESS, the list of sessions would be silently empty. This table requires it too, and says so.
             try connection.run("SELECT 1 FROM information_schema.INNODB_TRX LIMIT 1")
@@ -28,7 +26,7 @@ package struct MariaDBDriver: DatabaseDriver {
             throw DatabaseError(
                 .disconnected, "'\(server.user)' requires PROCESS, and SELECT on mysql.global_priv: \(error)")
         }
-        return MariaDBSession(connection, accountHost: server.accountHost)
+        return session
     }
 
     package func testLogin(of account: String, password: DatabasePassword) throws(DatabaseError) {

@@ -12,7 +12,11 @@ final class MariaDBSession: DatabaseSession {
         self.accountHost = accountHost
     }
 
-    func ping() throws(DatabaseError) { try connection.run("SELECT 1") }
+    func requirePrimary() throws(DatabaseError) {
+        guard ["0", "OFF"].contains(try connection.run("SELECT @@read_only").first) else {
+            throw DatabaseError(.disconnected, "this MariaDB is read-only; connect to the primary")
+        }
+    }
 
     // MARK: - The lock
 
@@ -90,7 +94,7 @@ final class MariaDBSession: DatabaseSession {
     }
 
     /// Tables have no owner in MariaDB, so there is nothing to inherit.
-    func drop(_ account: String, heirs: [String]) throws(DatabaseError) {
+    func drop(_ account: String) throws(DatabaseError) {
         // Sessions outlive their account, and a sweep would no longer find them.
         try endSessions(of: account)
         for name in try fullNames(of: account) { try connection.run("DROP USER IF EXISTS \(name)") }

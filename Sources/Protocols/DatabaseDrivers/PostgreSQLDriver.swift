@@ -9,10 +9,8 @@ package struct PostgreSQLDriver: DatabaseDriver {
 
     package func connect() throws(DatabaseError) -> any DatabaseSession {
         let connection = try administer(server.database)
-        // A standby may lag, and its missing accounts would end their leases.
-        guard try connection.run("SELECT pg_is_in_recovery()") == ["f"] else {
-            throw DatabaseError(.disconnected, "this PostgreSQL is a standby; connect to the primary")
-        }
+        let session = PostgreSQLSession(connection, database: server.database, driver: self)
+        try session.requirePrimary()
         let isCapable = try connection.run(
             """
             SELECT rolsuper OR (rolcreaterole AND pg_has_role('pg_signal_backend', 'USAGE'))
@@ -22,7 +20,7 @@ package struct PostgreSQLDriver: DatabaseDriver {
             throw DatabaseError(
                 .disconnected, "'\(server.user)' requires CREATEROLE and the role pg_signal_backend; grant both")
         }
-        return PostgreSQLSession(connection, database: server.database, driver: self)
+        return session
     }
 
     package func testLogin(of account: String, password: DatabasePassword) throws(DatabaseError) {

@@ -14,7 +14,11 @@ final class PostgreSQLSession: DatabaseSession {
         self.driver = driver
     }
 
-    func ping() throws(DatabaseError) { try connection.run("SELECT 1") }
+    func requirePrimary() throws(DatabaseError) {
+        guard try connection.run("SELECT pg_is_in_recovery()") == ["f"] else {
+            throw DatabaseError(.disconnected, "this PostgreSQL is a standby; connect to the primary")
+        }
+    }
 
     // MARK: - The lock
 
@@ -56,6 +60,8 @@ final class PostgreSQLSession: DatabaseSession {
         let password = try connection.literal(account.verifier)
         var statements = ["\(verb) ROLE \(name) LOGIN PASSWORD \(password) \(try validity(until: account.validUntil))"]
         for role in account.memberOf { statements.append("GRANT \(try connection.identifier(role)) TO \(name)") }
+        // An account may outlive its lease and its role in the file, so it names its heir itself.
+        statements.append("COMMENT ON ROLE \(name) IS \(try connection.literal(account.memberOf.first ?? ""))")
         try connection.run(statements.joined(separator: "; "))
     }
 
@@ -93,10 +99,10 @@ final class PostgreSQLSession: DatabaseSession {
         _ = try signalSessions(of: number)
     }
 
-    func drop(_ account: String, heirs: [String]) throws(DatabaseError) {
+    func drop(_ account: String) throws(DatabaseError) {
         guard let number = try number(of: account) else { return }
         try endSessions(of: number)
-        try handOver(from: account, number: number, heirs: heirs)
+        try handOver(from: account, number: number)
         try connection.run("DROP ROLE \(connection.identifier(account))")
         // A login that was under way at the lockout shows only now.
         try endSessions(of: number)
@@ -112,7 +118,7 @@ final class PostgreSQLSession: DatabaseSession {
     }
 
     /// Reassigns what the account owns, and revokes what it was granted. Both work in one database at a time.
-    private func handOver(from account: String, number: UInt32, heirs: [String]) throws(DatabaseError) {
+    private func handOver(from account: String, number: UInt32) throws(DatabaseError) {
         // What belongs to the whole server, such as a database, can be reassigned from any database.
         let databases = try connection.run(
             """
@@ -121,16 +127,7 @@ final class PostgreSQLSession: DatabaseSession {
             WHERE refclassid = 'pg_authid'::regclass AND refobjid = \(number)
             """)
         guard !databases.isEmpty else { return }
-        // Any other heir would run the account's SECURITY DEFINER functions with rights that the account never had.
-        let roles = try connection.run(
-            """
-            SELECT rolname FROM pg_auth_members JOIN pg_roles ON pg_roles.oid = roleid
-            WHERE member = \(number) ORDER BY rolname
-            """)
-        guard let heir = heirs.first(where: roles.contains) ?? roles.first else {
-            throw DatabaseError(
-                .refused, "it has objects or privileges, and no role that could inherit them; grant it a role")
-        }
+        let heir = try heir(of: number)
         // An administrator who is no superuser acts for the account only as its member.
         try connection.run("GRANT \(connection.identifier(account)) TO CURRENT_USER")
         for name in databases {
@@ -144,5 +141,22 @@ final class PostgreSQLSession: DatabaseSession {
                 throw DatabaseError(.refused, "in the database '\(name)': \(error)")
             }
         }
+    }
+
+    /// The account's only role, or the one that its comment names. A guess could give a writer's tables to readers.
+    private func heir(of account: UInt32) throws(DatabaseError) -> String {
+        // Any other heir would run the account's SECURITY DEFINER functions with rights that the account never had.
+        let roles = try connection.run(
+            """
+            SELECT DISTINCT rolname FROM pg_auth_members JOIN pg_roles ON pg_roles.oid = roleid
+            WHERE member = \(account)
+            """)
+        let named = try connection.run("SELECT shobj_description(\(account), 'pg_authid')")
+        let candidates = roles.count == 1 ? roles : roles.filter(named.contains)
+        guard let heir = candidates.first else {
+            throw DatabaseError(
+                .refused, "it has objects or privileges, and their heir is unknown; leave it a member of one role")
+        }
+        return heir
     }
 }

@@ -35,6 +35,7 @@ final class World: Sendable {
         /// The password or the verifier of each account.
         var accounts: [String: String] = [:]
         var isLockTaken = false
+        var isReplica = false
         var prefix = accountPrefix
         /// The answers to the next requests for work. The last one repeats.
         var work: [[Claviger_V1_DatabaseWork]] = [[]]
@@ -128,7 +129,9 @@ private final class FakeSession: DatabaseSession {
 
     deinit { world.state.calls.append("disconnect") }
 
-    func ping() throws(DatabaseError) {}
+    func requirePrimary() throws(DatabaseError) {
+        if world.state.isReplica { throw DatabaseError(.disconnected, "a replica") }
+    }
 
     func lock(_ name: String) throws(DatabaseError) -> Bool {
         try world.callDatabase("lock")
@@ -155,8 +158,8 @@ private final class FakeSession: DatabaseSession {
 
     func lockOut(_ account: String) throws(DatabaseError) { try world.callDatabase("lock out \(account)") }
 
-    func drop(_ account: String, heirs: [String]) throws(DatabaseError) {
-        try world.callDatabase("drop \(account) for \(heirs.first ?? "nobody")")
+    func drop(_ account: String) throws(DatabaseError) {
+        try world.callDatabase("drop \(account)")
         world.state.accounts[account] = nil
     }
 

@@ -34,16 +34,24 @@ import Testing
         return world.takeCalls()
     }
 
+    private func newSteps(timeForList: Duration = .seconds(600)) -> LeaseSteps {
+        LeaseSteps(roles: roles, source: world, monitor: quietMonitor(), timeForList: timeForList)
+    }
+
+    private func calls(for work: [Claviger_V1_DatabaseWork]) async throws -> [String] {
+        var steps = newSteps()
+        return try await calls(for: work, of: &steps)
+    }
+
     /// The calls of one list of work under the lock.
-    private func calls(for work: [Claviger_V1_DatabaseWork], timeForList: Duration = .seconds(600)) async throws
-        -> [String]
-    {
-        var steps = LeaseSteps(roles: roles, source: world, monitor: quietMonitor(), timeForList: timeForList)
+    private func calls(for work: [Claviger_V1_DatabaseWork], of steps: inout LeaseSteps) async throws -> [String] {
         let names = try #require(AccountNames(prefix: accountPrefix))
         let session = try world.connect()
         world.state.work = [work]
         try await steps.work(on: session, names: names)
-        return withExtendedLifetime(session) { Array(world.takeCalls().dropFirst()) }
+        return withExtendedLifetime(session) {
+            world.takeCalls().filter { !$0.hasPrefix("work") && $0 != "disconnect" }
+        }
     }
 
     @Test("Only the work that is read under the lock is done") func staleWork() async {
@@ -91,7 +99,7 @@ import Testing
         ]
         let expected = [
             "create new in read audit", "renew kept", "confirm new, kept", "lock out old", "lock out older",
-            "drop old for read", "drop older for write", "confirm old, older",
+            "drop old", "drop older", "confirm old, older",
         ]
         #expect(try await calls(for: list) == expected)
     }
@@ -112,16 +120,47 @@ import Testing
     }
 
     @Test("A removal that fails is not confirmed, and holds up no other") func failedRemoval() async throws {
-        world.state.databaseFaults = ["lock out one": .refused, "drop two for write": .busy]
+        world.state.databaseFaults = ["lock out one": .refused, "drop two": .busy]
         let calls = try await calls(for: [work(.remove, "one"), work(.remove, "two"), work(.remove, "three")])
-        #expect(calls.suffix(3) == ["drop two for write", "drop three for write", "confirm three"])
+        #expect(calls.suffix(3) == ["drop two", "drop three", "confirm three"])
     }
 
     @Test("When its time is up, the rest of a list waits") func timeForList() async throws {
         let list = [work(.create, "one"), work(.create, "two"), work(.remove, "three"), work(.remove, "four")]
-        let calls = try await calls(for: list, timeForList: .zero)
+        var steps = newSteps(timeForList: .zero)
+        let calls = try await calls(for: list, of: &steps)
         #expect(
-            calls == ["create one in write", "confirm one", "lock out three", "drop three for write", "confirm three"])
+            calls == ["create one in write", "confirm one", "lock out three", "drop three", "confirm three"])
+    }
+
+    @Test("A step that has failed comes after the others, and failed steps take turns") func turns() async throws {
+        world.state.databaseFaults = ["renew one": .busy, "renew two": .busy, "lock out three": .busy]
+        let list = [work(.renew, "one"), work(.renew, "two"), work(.remove, "three"), work(.remove, "four")]
+        var steps = newSteps(timeForList: .zero)
+        let first = try await calls(for: list, of: &steps)
+        #expect(first == ["renew one", "lock out three"])
+        let second = try await calls(for: list, of: &steps)
+        #expect(second == ["renew two", "lock out four", "drop four", "confirm four"])
+        let third = try await calls(for: Array(list.prefix(2)), of: &steps)
+        let fourth = try await calls(for: Array(list.prefix(2)), of: &steps)
+        #expect(third + fourth == ["renew one", "renew two"])
+    }
+
+    @Test("Renewals that keep failing do not hide the end of their lease for long") func pauses() async throws {
+        world.state.databaseFaults = ["renew running": .busy, "drop ended": .busy]
+        var steps = newSteps()
+        let start = ContinuousClock.now
+        for _ in 0..<8 { _ = try await calls(for: [work(.renew, "running"), work(.remove, "ended")], of: &steps) }
+        #expect(steps.skippedLeases(at: start).sorted() == ["ended", "running"])
+        #expect(!steps.skippedLeases(at: .now + .seconds(1)).contains("running"))
+        #expect(steps.skippedLeases(at: start + .seconds(29)).contains("ended"))
+    }
+
+    @Test("A server that has become a replica is left, and ends no lease") func demotion() async {
+        _ = await round()
+        world.state.isReplica = true
+        world.state.work = [[work(.renew, "elsewhere")]]
+        #expect(await round() == ["disconnect"])
     }
 
     @Test(
@@ -143,7 +182,7 @@ import Testing
         world.state.leases.changingAccounts = [accountPrefix + "changing", accountPrefix + "pending"]
         let expected = [
             "register", "work", "lock", "list accounts", "list leases", "list accounts", "confirm missing revoked",
-            "lock out orphan", "drop orphan for read", "unlock",
+            "lock out orphan", "drop orphan", "unlock",
         ]
         #expect(await round() == expected)
         #expect(await round() == ["work"])

@@ -6,7 +6,6 @@ package struct Backoff: Sendable {
     }
 
     private static let firstPause = Duration.milliseconds(500)
-    private static let longestPause = Duration.seconds(30)
     /// A step that nobody has retried for this long is no longer needed.
     private static let retention = Duration.seconds(300)
 
@@ -14,9 +13,11 @@ package struct Backoff: Sendable {
 
     package init() {}
 
-    /// Each further failure doubles the pause.
-    package mutating func noteFailure(of step: String, at now: ContinuousClock.Instant) {
-        let pause = failures[step].map { min($0.pause * 2, Self.longestPause) } ?? Self.firstPause
+    /// Each further failure doubles the pause, up to `longest`.
+    package mutating func noteFailure(
+        of step: String, at now: ContinuousClock.Instant, longest: Duration = .seconds(30)
+    ) {
+        let pause = failures[step].map { min($0.pause * 2, longest) } ?? Self.firstPause
         failures = failures.filter { now - $0.value.retryAt < Self.retention }
         failures[step] = Failure(pause: pause, retryAt: now + pause)
     }
@@ -27,5 +28,12 @@ package struct Backoff: Sendable {
     /// The steps whose pause has not ended, the longest wait first.
     package func waiting(at now: ContinuousClock.Instant) -> [String] {
         failures.filter { $0.value.retryAt > now }.sorted { $0.value.retryAt > $1.value.retryAt }.map(\.key)
+    }
+
+    /// Puts the items whose step has failed last, in the order in which their pauses have ended. Each of them may
+    /// use up the time of a whole round.
+    func ordered<Item>(_ items: [Item], by step: (Item) -> String) -> [Item] {
+        let retries = items.compactMap { item in failures[step(item)].map { (item: item, due: $0.retryAt) } }
+        return items.filter { failures[step($0)] == nil } + retries.sorted { $0.due < $1.due }.map(\.item)
     }
 }

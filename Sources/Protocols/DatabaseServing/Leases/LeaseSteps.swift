@@ -4,6 +4,8 @@ import ClientAPI
 package struct LeaseSteps {
     /// The federation's limit for the leases that a call skips.
     private static let mostSkippedLeases = 1000
+    /// Nodes skip a whole lease, so the pause after a failed creation or renewal also delays the lease's removal.
+    private static let longestPauseOfRunningLease = Duration.seconds(1)
 
     private let roles: [LeasedRole]
     private let source: any LeaseSource
@@ -23,12 +25,15 @@ package struct LeaseSteps {
     }
 
     /// The leases whose work has failed a moment ago.
-    package var skippedLeases: [String] { Array(failedLeases.waiting(at: .now).prefix(Self.mostSkippedLeases)) }
+    package func skippedLeases(at now: ContinuousClock.Instant) -> [String] {
+        Array(failedLeases.waiting(at: now).prefix(Self.mostSkippedLeases))
+    }
 
     /// Asks for work, does it, and confirms it. An answer from before the lock could ask for an account that another
     /// program has removed since.
     package mutating func work(on session: any DatabaseSession, names: AccountNames) async throws {
-        let work = try await source.work(wait: .zero, skipping: skippedLeases)
+        let offered = try await source.work(wait: .zero, skipping: skippedLeases(at: .now))
+        let work = failedLeases.ordered(offered, by: \.leaseID)
         let known: [Claviger_V1_DatabaseWork.Step] = [.create, .renew, .remove]
         guard work.allSatisfy({ names.contains($0.account) && known.contains($0.step) }) else {
             throw ClientError(.internalError, "a node has asked for an unknown step, or about a foreign account")
@@ -36,7 +41,7 @@ package struct LeaseSteps {
         let removals = work.filter { $0.step == .remove }
         // Callers wait for these, so they are confirmed before a removal can wait for a table.
         try await provide(work.filter { $0.step != .remove }, on: session)
-        let ended = removals.map { Removal(account: $0.account, role: $0.role, retryKey: $0.leaseID) }
+        let ended = removals.map { Removal(account: $0.account, retryKey: $0.leaseID) }
         var backoff = failedLeases
         defer { failedLeases = backoff }
         let removed = try remove(ended, as: .remove, on: session, backoff: &backoff)
@@ -58,10 +63,10 @@ package struct LeaseSteps {
 
         let started = ContinuousClock.now
         let spared = Set(leases.activeAccounts + leases.changingAccounts + failedOrphans.waiting(at: started))
-        let orphans = accounts.filter { !spared.contains($0) }.map { Removal(account: $0, role: nil, retryKey: $0) }
+        let orphans = accounts.filter { !spared.contains($0) }.map { Removal(account: $0, retryKey: $0) }
         var backoff = failedOrphans
         defer { failedOrphans = backoff }
-        let removed = try remove(orphans, as: .sweep, on: session, backoff: &backoff)
+        let removed = try remove(backoff.ordered(orphans, by: \.retryKey), as: .sweep, on: session, backoff: &backoff)
         let handled = removed.union(backoff.waiting(at: started))
         return orphans.allSatisfy { handled.contains($0.account) }
     }
@@ -94,7 +99,7 @@ package struct LeaseSteps {
                 if step == .create, error.kind == .refused {
                     results.append(Claviger_V1_DatabaseWorkResult(item, failed: true))
                 } else {
-                    failedLeases.noteFailure(of: item.leaseID, at: .now)
+                    failedLeases.noteFailure(of: item.leaseID, at: .now, longest: Self.longestPauseOfRunningLease)
                 }
             }
             if ContinuousClock.now >= end { break }
@@ -124,8 +129,6 @@ package struct LeaseSteps {
 
     private struct Removal {
         let account: String
-        /// Nil for an account without a lease.
-        let role: String?
         let retryKey: String
     }
 
@@ -137,7 +140,7 @@ package struct LeaseSteps {
             try session.lockOut(removal.account)
         }
         let dropped = try attempt(lockedOut, as: step, backoff: &backoff) { removal throws(DatabaseError) in
-            try session.drop(removal.account, heirs: heirs(for: removal.role))
+            try session.drop(removal.account)
         }
         for removal in dropped {
             backoff.noteSuccess(of: removal.retryKey)
@@ -165,11 +168,5 @@ package struct LeaseSteps {
             if ContinuousClock.now >= end { break }
         }
         return succeeded
-    }
-
-    /// The file may have lost or changed the account's role, so the heirs of all other roles follow.
-    private func heirs(for role: String?) -> [String] {
-        let own = roles.first { $0.name == role }?.memberOf ?? []
-        return own + roles.compactMap(\.memberOf.first)
     }
 }

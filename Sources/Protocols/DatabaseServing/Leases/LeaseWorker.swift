@@ -60,12 +60,13 @@ package actor LeaseWorker {
     private func serve() async throws {
         let session = try self.session ?? driver.connect()
         self.session = session
-        try session.ping()
+        try session.requirePrimary()
         monitor.noteContact(with: .database)
         let names = try await registeredNames()
         let isSweepDue = nextSweep <= .now
         // This answer only ends the wait. The work itself is read again under the lock.
-        let waiting = try await source.work(wait: isSweepDue ? .zero : Self.waitForWork, skipping: steps.skippedLeases)
+        let waiting = try await source.work(
+            wait: isSweepDue ? .zero : Self.waitForWork, skipping: steps.skippedLeases(at: .now))
         monitor.noteContact(with: .federation)
         guard !waiting.isEmpty || isSweepDue, try session.lock("leases \(names.prefix)") else { return }
 

@@ -11,7 +11,8 @@ package protocol DatabaseDriver: Sendable {
 /// The administrator's session, which ends with this object. It never reconnects, so a statement that succeeds after
 /// `lock` has run under that lock. Every method is harmless to repeat.
 package protocol DatabaseSession: AnyObject {
-    func ping() throws(DatabaseError)
+    /// A replica may lag, and its missing accounts would end their leases. MariaDB's sessions outlive a demotion.
+    func requirePrimary() throws(DatabaseError)
     /// Returns false if another program has kept the lock for `SessionLimits.lockWaitSeconds`.
     func lock(_ name: String) throws(DatabaseError) -> Bool
     func unlock() throws(DatabaseError)
@@ -22,9 +23,8 @@ package protocol DatabaseSession: AnyObject {
     func renew(_ account: String, validUntil: Int64) throws(DatabaseError) -> Bool
     /// Refuses further logins, and tells the account's sessions to end. It waits for no table.
     func lockOut(_ account: String) throws(DatabaseError)
-    /// Returns once the account and its sessions are gone. What it owns goes to the first of `heirs` of which it is a
-    /// member, or else to another of its roles.
-    func drop(_ account: String, heirs: [String]) throws(DatabaseError)
+    /// Returns once the account and its sessions are gone. What it owns goes to the first of its `memberOf`.
+    func drop(_ account: String) throws(DatabaseError)
     /// The account must exist.
     func setPassword(of account: String, to password: DatabasePassword) throws(DatabaseError)
 }
