@@ -50,7 +50,7 @@ export DEBUG_INFO ?= no
 .PHONY: help deps deps-test deps-python deps-protos deps-lint deps-interop deps-aws deps-vault deps-chaos deps-bench
 .PHONY: screenshot deps-moto deps-key-services deps-kubernetes deps-kmip released
 .PHONY: build build-tests programs quick-programs quick-tests test demo demo-kubernetes up down status
-.PHONY: verify verify-all conformance sim mutants fuzz bench chaos compare-calls check fmt lint protos tidy clean
+.PHONY: verify verify-all conformance sim mutants fuzz bench bench-leases chaos compare-calls check fmt lint protos tidy clean
 .PHONY: deps-databases deps-pkcs11 deps-ci-debian deps-ci deps-validator
 .PHONY: package test-package test-kubernetes test-monitoring
 
@@ -173,7 +173,7 @@ demo-kubernetes: deps-test ## Secrets of a real kube-apiserver outlive a region,
 	@$(MAKE) --no-print-directory quick-programs
 	CLAVIGER_BIN=$(QUICK) $(TOOL) kubernetes_demo
 
-package: programs ## Debian packages and an OCI image, into DIST
+package: programs ## Debian packages and OCI images, into DIST
 	@tools/install-packages dpkg-dev python3 ca-certificates
 	packaging/build $(BIN) $(DIST)
 
@@ -271,6 +271,9 @@ mutants: build ## put known mistakes into a copy of the sources and see which ch
 
 bench: build ## measure BENCH (crypto, writes, secrets, kmip, failover, killloop, hostile, fairness, turnover, idle, keys, cores)
 	PATH="$(abspath .build/openbao/bin):$(abspath .build/kmip-python/bin):$$PATH" $(BIN)/claviger-bench $(BENCH) --output json
+
+bench-leases: build deps-databases ## measure how long database accounts outlive their leases; fails above 5 s
+	CLAVIGER_BIN=$(BIN) PYTHONPATH=tools:Tests/EndToEnd $(PYTHON)/bin/python Tests/EndToEnd/databases/bench_leases.py
 
 chaos: build deps-chaos ## play SET (short, full) of the scenarios RUNS times each (STORY=names for some), and write REPORT
 	$(BIN)/claviger-chaos run $(if $(STORY),$(STORY),--set $(SET)) --runs $(RUNS) --report $(REPORT) --commit $$($(COMMIT))

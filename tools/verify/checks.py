@@ -41,6 +41,13 @@ def tests(context: Context, stage: str) -> str:
     return output.conclude(figure, is_good=int(counts[1]) > 0 and int(counts[2]) == 0)
 
 
+def lease_ends(context: Context) -> str:
+    # The programs are those of the step `build`.
+    output = context.run(["make", "--assume-old=build", "bench-leases"])
+    totals = output.require(r"(\d+) accounts, (\d+) later than .*")
+    return output.conclude(totals[0], is_good=int(totals[1]) > 0 and int(totals[2]) == 0)
+
+
 def first_seed(fingerprint: str) -> int:
     return _LOWEST_SEED + int(fingerprint, 16) % _SEED_RANGE
 

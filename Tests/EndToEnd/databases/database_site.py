@@ -145,6 +145,12 @@ class Shop:
     def works(self, account: Account) -> bool:
         return self.database.admits(account.user, account.password)
 
+    def is_gone(self, account: Account) -> bool:
+        """Whether the database has neither the account nor one of its sessions."""
+        if account.user in self.database.accounts():
+            return False
+        return {account.user, "dropped"}.isdisjoint(self.database.users_with_sessions())
+
     def leases(self) -> dict[str, str]:
         """Returns the state of each lease, by its account."""
         listed = insist(self.site.federation, "lease", "list", self.caller.scope, "--output", "json")

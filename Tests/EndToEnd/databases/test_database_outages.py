@@ -72,7 +72,7 @@ def test_every_password_works_after_the_leader_the_program_and_the_database_were
 def test_the_file_of_the_agent_always_has_an_account_that_works_across_the_loss_of_a_region(own_vault_site):
     site = own_vault_site
     with PostgreSQL() as database, Shop(site, database) as shop, site.proxy() as url:
-        shop.program(roles=[role("reader", ttl="15s", longest="40s")]).start()
+        shop.program(roles=[role("reader", ttl="30s", longest="60s")]).start()
         (site.folder / "token").write_text(shop.caller.token)
         settings = substituted(*snippets(GUIDE, "Agent"), {"http://127.0.0.1:7700": url, "/run/shop": site.folder})
         (site.folder / "agent.hcl").write_text(settings)

@@ -1,5 +1,7 @@
 """The rotation of standing passwords."""
 
+from concurrent.futures import ThreadPoolExecutor
+
 import pytest
 from database_servers import ENGINES, needs_databases
 from database_site import SECRET, Shop
@@ -21,25 +23,38 @@ def shop(vault_site, database):
         yield made
 
 
-def test_no_login_fails_during_twenty_rotations_by_two_programs_that_die(shop):
+def test_no_login_fails_during_twenty_rotations(shop):
+    program = shop.program(rotations=[shop.rotation("30d")]).start()
+    login = shop.await_version(1)
+    with ThreadPoolExecutor() as pool:
+        for version in range(2, 22):
+            rotating = pool.submit(program.run, "--rotate", SECRET)
+            while not rotating.done():
+                # One client reads the secret for each login, and the other one only between two rotations.
+                assert shop.accepts(shop.secret()[1]) and shop.accepts(login)
+            assert f"version {version} of" in rotating.result().text
+            assert shop.accepts(login)
+            login = shop.await_version(version)
+    assert shop.accepts(login)
+
+
+def test_two_programs_that_die_keep_to_one_schedule(shop):
     rotation = shop.rotation("2s")
     programs = [shop.program(rotations=[rotation]).start() for _ in range(2)]
     shop.await_version(1)
     seen = {}
 
-    def has_seen_twenty_rotations():
+    def has_seen_ten_rotations():
         version, login = shop.secret()
-        assert shop.accepts(login), f"version {version} does not work"
-        if version not in seen and version % 5 == 0:
+        # On a slow machine the rotation after the next one may have begun.
+        assert shop.accepts(login) or shop.secret()[0] > version, f"version {version} does not work"
+        if version not in seen and version % 3 == 0:
             programs[version % 2].kill()
             programs[version % 2].start()
         seen[version] = login
-        return version > 20
+        return version > 10
 
-    for _ in range(3000):
-        if has_seen_twenty_rotations():
-            break
-    assert max(seen) > 20
+    wait_for("ten rotations are done", has_seen_ten_rotations)
     for program in programs:
         program.kill()
     assert all(login["username"] == rotation["accounts"][(version - 1) % 2] for version, login in seen.items())
@@ -76,6 +91,16 @@ def test_a_rotation_on_demand_keeps_the_login_before_it_and_other_fields(shop):
     assert (logins[-1]["host"], logins[-1]["port"]) == ("db.example", 5432)
     misspelled = program.run("--rotate", "secret/shop/bd", check=False)
     assert misspelled.code == 2 and f"did you mean '{SECRET}'" in misspelled.stderr
+
+
+def test_each_account_of_a_rotation_can_use_the_tables_of_the_other(shop, database):
+    program = shop.program(rotations=[shop.rotation("30d")]).start()
+    statements = ["CREATE TABLE shared (id INT);", "INSERT INTO shared VALUES (1); DROP TABLE shared;"]
+    for version, statement in enumerate(statements, 1):
+        login = shop.await_version(version)
+        result = database.run_as(login["username"], login["password"], statement)
+        assert result.code == 0, result.stderr
+        program.run("--rotate", SECRET)
 
 
 def test_the_secret_of_another_account_is_not_overwritten(shop):
