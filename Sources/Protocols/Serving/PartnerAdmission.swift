@@ -1,6 +1,6 @@
 import Cluster
 import Identity
-import KeyModel
+package import KeyModel
 import KeyReplication
 package import ServiceCore
 import Synchronization
@@ -104,9 +104,7 @@ package final class PartnerAdmission: Sendable {
     /// An outdated verdict would shut the connection out of that placement for good, so it ends the connection too.
     private func isVouchedFor(_ connection: SecuredConnection, by partners: [Known]) -> Bool {
         guard let voucher = connection.voucher else { return false }
-        let caller = ForeignCaller(
-            trustDomain: voucher.trustDomain, authorities: voucher.authorities, acceptances: voucher.acceptances,
-            refusals: voucher.refusals)
+        let caller = ForeignCaller(voucher)
         let now = wallClock()
         let verdicts = partners.map { caller.verdict(of: $0.partner, at: now) }
         return verdicts.contains(.accepted) && !verdicts.contains(.outdated)
@@ -132,5 +130,14 @@ package final class PartnerAdmission: Sendable {
             }
             return parsed.values.flatMap(\.partners)
         }
+    }
+}
+
+extension ForeignCaller {
+    /// The caller for whom a handshake has vouched.
+    package init(_ voucher: ForeignVoucher) {
+        self.init(
+            trustDomain: voucher.trustDomain, authorities: voucher.authorities, acceptances: voucher.acceptances,
+            refusals: voucher.refusals)
     }
 }

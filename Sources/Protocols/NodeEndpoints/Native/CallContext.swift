@@ -37,10 +37,7 @@ extension UnaryCall {
 extension UnaryPeer {
     fileprivate var authentication: Authentication {
         guard let voucher else { return .clientCertificate }
-        let caller = ForeignCaller(
-            trustDomain: voucher.trustDomain, authorities: voucher.authorities, acceptances: voucher.acceptances,
-            refusals: voucher.refusals)
-        return .partnerCertificate(caller)
+        return .partnerCertificate(ForeignCaller(voucher))
     }
 }
 
