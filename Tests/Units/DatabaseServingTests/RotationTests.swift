@@ -115,6 +115,11 @@ import Testing
         #expect(try field("password") != "retired")
     }
 
+    @Test("A rotation that keeps failing is retried less often, but once a minute") func retries() {
+        let pauses = [1, 2, 4, 5, 1000].map(RotationWorker.pause(afterFailures:))
+        #expect(pauses == [5000, 10_000, 40_000, 60_000, 60_000])
+    }
+
     @Test("A rotation on demand alternates between the accounts") func onDemand() async throws {
         for account in ["a", "b", "a"] {
             #expect(try await worker.rotateNow(rule).account == account)

@@ -7,7 +7,7 @@ import Telemetry
 package actor RotationWorker {
     /// Between two tests of a published login, in milliseconds.
     private static let checkInterval: Int64 = 60_000
-    private static let retryInterval: Int64 = 5000
+    private static let firstRetryInterval: Int64 = 5000
     /// Enough to confirm, draw and finish, also if the secret changes once meanwhile.
     private static let mostSteps = 5
 
@@ -27,17 +27,27 @@ package actor RotationWorker {
     /// In milliseconds since 1970.
     private var now: Int64 { Timestamp.now().nanoseconds / 1_000_000 }
 
+    /// The milliseconds to wait after so many failures in a row. They grow, because each attempt may write a version
+    /// of the pending secret.
+    package static func pause(afterFailures count: Int) -> Int64 {
+        min(firstRetryInterval << min(count - 1, 16), checkInterval)
+    }
+
     /// Attends to the rotations, one at a time, until its task is cancelled.
     package func run(_ rules: [RotationRule]) async {
         var nextLooks = rules.map { _ in ContinuousClock.now }
+        var failures = rules.map { _ in 0 }
         while let index = nextLooks.indices.min(by: { nextLooks[$0] < nextLooks[$1] }) {
             try? await Task.sleep(until: nextLooks[index])
             guard !Task.isCancelled else { return }
-            var pause = Self.retryInterval
+            let pause: Int64
             do {
                 pause = try await attend(to: rules[index])
+                failures[index] = 0
                 monitor.noteSoundRotation(of: rules[index].secret)
             } catch {
+                failures[index] += 1
+                pause = Self.pause(afterFailures: failures[index])
                 if !Task.isCancelled { monitor.noteFailedRotation(of: rules[index].secret, error) }
             }
             nextLooks[index] = .now + .milliseconds(pause)
