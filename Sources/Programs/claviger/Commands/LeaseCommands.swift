@@ -75,6 +75,11 @@ struct LeaseCommand: ParsableCommand {
                 try await client.revokeLeases(in: name, force: force, wait: noWait ? .zero : .seconds(10))
             }
             let left = answer.awaitingRemoval
+            guard prefix || answer.revoked > 0 || left > 0 else {
+                throw CommandFailure(
+                    "there is no lease \(name): either its account is removed already, or the name is wrong; see "
+                        + "`claviger lease list`")
+            }
             var text = "\(name): \(answer.revoked.counted("lease")) \(force ? "deleted" : "revoked")"
             if left > 0 { text += "; \(left.counted("account awaits its", "accounts await their")) removal" }
             try federation.output.item(Row(scope: name, revoked: answer.revoked, awaitingRemoval: left), text: text)
