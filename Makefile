@@ -28,6 +28,7 @@ TOPOLOGY ?= topology/local.yaml
 DIR ?= ../shared/conformance/etcd-raft
 SCENARIOS := Tests/Units/RaftTests/scenarios
 BENCH ?= crypto
+LEASES ?= 0
 SEEDS ?= 2000
 FIRST ?= 1
 FILTER ?=
@@ -272,8 +273,9 @@ mutants: build ## put known mistakes into a copy of the sources and see which ch
 bench: build ## measure BENCH (crypto, writes, secrets, kmip, failover, killloop, hostile, fairness, turnover, idle, keys, cores)
 	PATH="$(abspath .build/openbao/bin):$(abspath .build/kmip-python/bin):$$PATH" $(BIN)/claviger-bench $(BENCH) --output json
 
-bench-leases: build deps-databases ## measure how long database accounts outlive their leases; fails above 5 s
-	CLAVIGER_BIN=$(BIN) PYTHONPATH=tools:Tests/EndToEnd $(PYTHON)/bin/python Tests/EndToEnd/databases/bench_leases.py
+bench-leases: build deps-databases ## measure how long database accounts outlive their leases, beside LEASES others; fails above 5 s
+	CLAVIGER_BIN=$(BIN) PYTHONPATH=tools:Tests/EndToEnd $(PYTHON)/bin/python Tests/EndToEnd/databases/bench_leases.py \
+		--other-leases $(LEASES)
 
 chaos: build deps-chaos ## play SET (short, full) of the scenarios RUNS times each (STORY=names for some), and write REPORT
 	$(BIN)/claviger-chaos run $(if $(STORY),$(STORY),--set $(SET)) --runs $(RUNS) --report $(REPORT) --commit $$($(COMMIT))

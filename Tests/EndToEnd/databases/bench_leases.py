@@ -3,11 +3,13 @@
 It starts a federation with the programs in CLAVIGER_BIN, and exits with 1 if an account is gone too late.
 """
 
+import argparse
 import statistics
 import sys
 import tempfile
 import time
 from collections.abc import Callable
+from concurrent.futures import ThreadPoolExecutor
 from datetime import datetime
 from pathlib import Path
 
@@ -76,7 +78,16 @@ def measure(shop: Shop, ending: Ending) -> float:
         return time.time() - end
 
 
+def add_leases(shop: Shop, count: int) -> None:
+    """Gives each lease a token of its own, because the leader checks each token in each round."""
+    with ThreadPoolExecutor(max_workers=16) as pool:
+        list(pool.map(lambda _: shop.lease("reader", child_of(shop.caller, ttl="1h")), range(count)))
+
+
 def main() -> int:
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("--other-leases", type=int, default=0, help="leases of each database that run meanwhile")
+    other_leases = parser.parse_args().other_leases
     interrupt_on_signals()
     delays: list[float] = []
     with Federation(Programs.from_environment()) as federation, tempfile.TemporaryDirectory() as folder:
@@ -89,6 +100,7 @@ def main() -> int:
         for engine in ENGINES:
             with engine() as database, Shop(site, database) as shop:
                 shop.program().start()
+                add_leases(shop, other_leases)
                 for name, ending in ENDINGS.items():
                     runs = [measure(shop, ending) for _ in range(RUNS)]
                     print(
