@@ -36,7 +36,7 @@ class Program:
 
     def register(self, engine: int = POSTGRESQL, names: Sequence[str] = ("shop",)) -> Any:
         roles = [{"name": name, "ttl_seconds": 3600, "max_ttl_seconds": 7200} for name in names]
-        return self.reply("RegisterDatabase", engine=engine, roles=roles).database
+        return self.reply("RegisterDatabase", engine=engine, roles=roles, server_marks=["mark"]).database
 
     def next_work(self) -> list[Any]:
         work = list(self.reply("GetDatabaseWork", wait_milliseconds=10_000).work)

@@ -63,6 +63,7 @@ def test_hvac_leases_looks_up_renews_and_revokes(vault, program):
 
 
 def test_mariadb_gets_its_hash_and_a_wrapped_answer_keeps_the_lease(vault, program):
+    vault.site.claviger(f"database remove {program.name}")
     program.register(MARIADB)
     wrapped, creation = program.during(lambda: vault.get(CREDS, headers={"X-Vault-Wrap-TTL": "1m"}))
     assert wrapped.ok().body["data"] is None

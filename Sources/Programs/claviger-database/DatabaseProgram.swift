@@ -27,6 +27,13 @@ struct DatabaseProgram: AsyncParsableCommand {
             valueName: "mount/path"))
     var rotate: String?
 
+    @Flag(help: "With --rotate: also if the password is less than an hour old.")
+    var force = false
+
+    func validate() throws {
+        guard rotate != nil || !force else { throw ValidationError("--force requires --rotate") }
+    }
+
     static func main() async { await Program(isUsage: { $0 is DocumentError }).run(Self.self) }
 
     mutating func run() async throws {
@@ -41,7 +48,7 @@ struct DatabaseProgram: AsyncParsableCommand {
             }
         let runtime = ServingRuntime(configuration, driver: driver, logger: logger)
         if let rotate {
-            let published = try await runtime.rotateNow(rule(for: rotate, in: configuration))
+            let published = try await runtime.rotateNow(rule(for: rotate, in: configuration), isForced: force)
             let account = published.account ?? ""
             try Console.say("version \(published.version) of \(rotate) has a new password of \(account)")
             return

@@ -42,6 +42,18 @@ final class MariaDBSession: DatabaseSession {
         try connection.run("SET SESSION wait_timeout = DEFAULT")
     }
 
+    // MARK: - Roles
+
+    func roles(withPrefix prefix: String) throws(DatabaseError) -> [String] {
+        let text = try connection.literal(prefix)
+        return try connection.run(
+            "SELECT User FROM mysql.global_priv WHERE LEFT(User, CHAR_LENGTH(\(text))) = \(text) AND Host = ''")
+    }
+
+    func createRole(_ name: String) throws(DatabaseError) {
+        try connection.run("CREATE ROLE \(connection.literal(name))")
+    }
+
     // MARK: - Accounts
 
     func accounts(withPrefix prefix: String) throws(DatabaseError) -> [String] {
@@ -89,7 +101,11 @@ final class MariaDBSession: DatabaseSession {
     // MARK: - Removal
 
     func lockOut(_ account: String) throws(DatabaseError) {
-        for name in try fullNames(of: account) { try connection.run("ALTER USER \(name) ACCOUNT LOCK") }
+        // A backup's global read lock holds up the lockout, but not the end of sessions.
+        _ = try signalSessions(of: account)
+        // The wait for that lock does not go by `lock_wait_timeout`.
+        let limit = "SET STATEMENT max_statement_time = \(SessionLimits.lockWaitSeconds) FOR"
+        for name in try fullNames(of: account) { try connection.run("\(limit) ALTER USER \(name) ACCOUNT LOCK") }
         _ = try signalSessions(of: account)
     }
 

@@ -48,11 +48,19 @@ final class PostgreSQLSession: DatabaseSession {
         try connection.run("SELECT pg_advisory_unlock_all(); RESET idle_session_timeout")
     }
 
-    // MARK: - Accounts
+    // MARK: - Roles
 
-    func accounts(withPrefix prefix: String) throws(DatabaseError) -> [String] {
+    func roles(withPrefix prefix: String) throws(DatabaseError) -> [String] {
         try connection.run("SELECT rolname FROM pg_roles WHERE starts_with(rolname, \(connection.literal(prefix)))")
     }
+
+    func createRole(_ name: String) throws(DatabaseError) {
+        try connection.run("CREATE ROLE \(connection.identifier(name))")
+    }
+
+    // MARK: - Accounts
+
+    func accounts(withPrefix prefix: String) throws(DatabaseError) -> [String] { try roles(withPrefix: prefix) }
 
     func create(_ account: NewAccount) throws(DatabaseError) {
         let name = try connection.identifier(account.name)
@@ -100,7 +108,7 @@ final class PostgreSQLSession: DatabaseSession {
     }
 
     func drop(_ account: String) throws(DatabaseError) {
-        guard let number = try number(of: account) else { return }
+        guard let number = try number(of: account) else { return try endSessionsOfDroppedRoles() }
         try endSessions(of: number)
         try handOver(from: account, number: number)
         try connection.run("DROP ROLE \(connection.identifier(account))")
@@ -115,6 +123,15 @@ final class PostgreSQLSession: DatabaseSession {
 
     private func endSessions(of role: UInt32) throws(DatabaseError) {
         try waitForEndOfSessions { () throws(DatabaseError) in try signalSessions(of: role) }
+    }
+
+    /// Sessions outlive a `DROP ROLE` by hand, and nothing tells any more whose they are.
+    private func endSessionsOfDroppedRoles() throws(DatabaseError) {
+        try waitForEndOfSessions { () throws(DatabaseError) in
+            try !connection.run(
+                "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE usesysid IS NOT NULL AND usename IS NULL"
+            ).isEmpty
+        }
     }
 
     /// Reassigns what the account owns, and revokes what it was granted. Both work in one database at a time.

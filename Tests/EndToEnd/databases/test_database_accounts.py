@@ -169,6 +169,46 @@ def test_a_removal_that_waits_for_a_table_locks_the_account_out_and_delays_no_ot
     assert shop.await_equality(owner.prefix) == {user.user}
 
 
+def test_a_session_ends_although_somebody_has_dropped_its_account(shop, database):
+    shop.program().start()
+    account = shop.lease()
+    with database.session(account.user, account.password, "SET ROLE shop_reader;"):
+        database.sql(f"DROP USER {account.user};")
+        assert not shop.is_gone(account)
+        shop.revoke(account)
+        assert shop.is_gone(account)
+
+
+@pytest.mark.parametrize("database", ENGINES[1:], indirect=True)
+def test_sessions_end_while_a_backup_holds_up_the_removal(shop, database):
+    shop.program().start()
+    account = shop.lease()
+    database.sql("GRANT RELOAD, SELECT ON *.* TO backup IDENTIFIED BY 'backup';")
+    backup = database.session("backup", "backup", "FLUSH TABLES WITH READ LOCK;")
+    with database.session(account.user, account.password), backup:
+        shop.caller.post("sys/leases/revoke", {"lease_id": account.lease, "sync": False})
+        wait_for("the session has ended", lambda: account.user not in database.users_with_sessions())
+    assert shop.await_equality(account.prefix) == set()
+
+
+def test_a_program_at_another_server_is_refused_until_that_has_the_mark(shop, database):
+    first = shop.program().start()
+    account = shop.lease()
+    [registered] = shop.site.json(f"database list {shop.caller.scope}")
+    with type(database)() as staging:
+        password = staging.folder / "password"
+        password.write_text(staging.admin_password)
+        second = shop.program(server={**staging.settings(), "passwordFile": str(password)}, roles=[role("other")])
+        second.start_until(f"has the role {registered['serverMark']}")
+        assert shop.leases() == {account.user: "active"} and shop.works(shop.lease())
+
+        first.kill()
+        staging.sql(f"CREATE ROLE {registered['serverMark']};")
+        wait_for("the second program serves", second.is_ready)
+        moved = shop.lease("other")
+        assert staging.admits(moved.user, moved.password)
+
+
 def test_an_account_cannot_keep_itself_by_taking_the_lock(shop, database):
     shop.program().start()
     account = shop.lease()
@@ -250,6 +290,13 @@ def test_names_in_the_federation_with_quotes_and_semicolons_are_refused(shop, da
     made = shop.site.federation.claviger("credential", "create", f"eu/acme{ODD}", "shop", "--vault", check=False)
     assert made.code != 0
     assert database.accounts() == before
+
+
+@pytest.mark.parametrize("database", ENGINES[:1], indirect=True)
+def test_errors_about_the_file_repeat_no_password_from_a_wrong_field(shop):
+    for changes in ({"passwordFile": "correct-horse"}, {"host": "postgres://claviger:correct-horse@127.0.0.1/shop"}):
+        result = shop.program(server={**shop.settings["server"], **changes}).run(check=False)
+        assert result.code == 2 and "correct-horse" not in result.stderr
 
 
 def test_tls_accepts_only_the_named_authority(shop, database):

@@ -35,7 +35,7 @@ class Story:
         shop.revoke(self.revoked)
         self.later = [shop.lease() for _ in range(20)]
         for _ in range(2):
-            self.program.run("--rotate", SECRET)
+            self.program.run("--rotate", SECRET, "--force")
         # Another database of the tenant loses its lease too, but its program does not run.
         neighbour = shop.program(name="other", roles=[role("other")]).start()
         self.neighbour = shop.lease("other")

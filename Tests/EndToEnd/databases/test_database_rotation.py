@@ -28,7 +28,7 @@ def test_no_login_fails_during_twenty_rotations(shop):
     login = shop.await_version(1)
     with ThreadPoolExecutor() as pool:
         for version in range(2, 22):
-            rotating = pool.submit(program.run, "--rotate", SECRET)
+            rotating = pool.submit(program.run, "--rotate", SECRET, "--force")
             while not rotating.done():
                 # One client reads the secret for each login, and the other one only between two rotations.
                 assert shop.accepts(shop.secret()[1]) and shop.accepts(login)
@@ -77,7 +77,7 @@ def test_a_password_that_fails_its_test_stays_pending_until_a_successor_finishes
     shop.program(rotations=[rotation]).start()
     login = shop.await_version(1)
     assert login == {"username": pending["username"], "password": pending["password"]} and shop.accepts(login)
-    wait_for("nothing is pending", lambda: shop.secret(".pending")[1] == {})
+    wait_for("nothing is pending", lambda: "password" not in shop.secret(".pending")[1])
 
 
 def test_a_rotation_on_demand_keeps_the_login_before_it_and_other_fields(shop):
@@ -85,7 +85,7 @@ def test_a_rotation_on_demand_keeps_the_login_before_it_and_other_fields(shop):
     program = shop.program(rotations=[shop.rotation("30d")]).start()
     logins = [shop.await_version(2)]
     for version in (3, 4):
-        assert f"version {version} of {SECRET}" in program.run("--rotate", SECRET).text
+        assert f"version {version} of {SECRET}" in program.run("--rotate", SECRET, "--force").text
         logins.append(shop.await_version(version))
     assert [shop.accepts(login) for login in logins] == [False, True, True]
     assert (logins[-1]["host"], logins[-1]["port"]) == ("db.example", 5432)
@@ -100,7 +100,7 @@ def test_each_account_of_a_rotation_can_use_the_tables_of_the_other(shop, databa
         login = shop.await_version(version)
         result = database.run_as(login["username"], login["password"], statement)
         assert result.code == 0, result.stderr
-        program.run("--rotate", SECRET)
+        program.run("--rotate", SECRET, "--force")
 
 
 def test_the_secret_of_another_account_is_not_overwritten(shop):
@@ -109,3 +109,12 @@ def test_the_secret_of_another_account_is_not_overwritten(shop):
     program = shop.program(rotations=[shop.rotation("1s")]).start_until("neither of the rotation's accounts")
     assert shop.secret() == (1, foreign)
     assert "correct-horse" not in program.log()
+
+
+def test_of_two_operators_who_rotate_at_once_only_one_does(shop):
+    program = shop.program(rotations=[shop.rotation("30d")])
+    with ThreadPoolExecutor() as pool:
+        results = list(pool.map(lambda _: program.run("--rotate", SECRET, check=False), range(2)))
+    assert sorted(result.code for result in results) == [0, 1]
+    assert "--force" in "".join(result.stderr for result in results)
+    assert shop.accepts(shop.await_version(1))

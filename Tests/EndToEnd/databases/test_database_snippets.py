@@ -39,7 +39,9 @@ def test_a_reader_of_the_guide_leases_accounts_and_rotates_a_password(own_vault_
             site.shell(configure)
             program.kill()
             program.start(is_ready=lambda: "password rotated" in log.read_text())
-            assert "version 2 of secret/shop/db has a new password of shop_b" in site.shell(rotate).text
+            # The first password is younger than an hour.
+            forced = site.shell(f"{rotate.strip()} --force")
+            assert "version 2 of secret/shop/db has a new password of shop_b" in forced.text
             reader = site.caller("eu/acme")
             wait_for("the holder has it", lambda: reader.get("secret/data/shop/db").data["metadata"]["version"] == 2)
             assert database.admits("shop_b", reader.get("secret/data/shop/db").data["data"]["password"])

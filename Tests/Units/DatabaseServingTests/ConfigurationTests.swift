@@ -43,7 +43,7 @@ import YAMLGuard
         ["/identity", "identity", "not an absolute path"],
         ["postgresql", "postgres", "did you mean 'postgresql'?"],
         ["host: 127.0.0.1", "host: db.example", "'authorityFile' is missing"],
-        ["host: 127.0.0.1", "host: \"/run,db.example\"", "server.host: '/run,db.example' is not a host name"],
+        ["host: 127.0.0.1", "host: \"/run,db.example\"", "server.host: is not a host name"],
         [", passwordFile: /password", "", "'passwordFile' is missing"],
         ["database: shop, ", "", "'database' is missing"],
         ["user: admin", "user: admin, accountHost: x", "server.accountHost: remove this field"],

@@ -34,6 +34,7 @@ final class World: Sendable {
         var federationFaults: Set<String> = []
         /// The password or the verifier of each account.
         var accounts: [String: String] = [:]
+        var roles: [String] = []
         var isLockTaken = false
         var isReplica = false
         var prefix = accountPrefix
@@ -84,9 +85,11 @@ extension World: DatabaseDriver {
 }
 
 extension World: LeaseSource {
-    func register() async throws(ClientError) -> String {
+    func register(serverMarks: [String]) async throws(ClientError) -> Claviger_V1_Database {
         try callFederation("register")
-        return state.prefix
+        var database = Claviger_V1_Database()
+        database.accountPrefix = state.prefix
+        return database
     }
 
     func work(wait: Duration, skipping leases: [String]) async throws(ClientError) -> [Claviger_V1_DatabaseWork] {
@@ -106,17 +109,19 @@ extension World: LeaseSource {
 }
 
 extension World: SecretStore {
-    func read(_ path: String) async throws(ClientError) -> StoredSecret {
-        state.secrets[path, default: []].dropLast(state.lag[path] ?? 0).last ?? .absent
+    func read(_ path: String, version: UInt64) async throws(ClientError) -> StoredSecret {
+        let versions = state.secrets[path, default: []].dropLast(state.lag[path] ?? 0)
+        return versions.last { version == 0 || $0.version == version } ?? .absent
     }
 
-    func write(_ value: [UInt8], to path: String, replacing version: UInt64) async throws(ClientError) -> UInt64 {
+    func write(_ value: [UInt8], to path: String, replacing version: UInt64) async throws(ClientError) -> StoredSecret {
         try callFederation("write \(path)")
         guard state.secrets[path]?.last?.version ?? 0 == version else { throw ClientError(.generationConflict, "cas") }
         let now = Timestamp.now().nanoseconds / 1_000_000
-        state.secrets[path, default: []].append(StoredSecret(version: version + 1, writtenAt: now, value: value))
+        let written = StoredSecret(version: version + 1, writtenAt: now, value: value)
+        state.secrets[path, default: []].append(written)
         state.lag = [:]
-        return version + 1
+        return written
     }
 
     func forgetWrites() {}
@@ -139,6 +144,10 @@ private final class FakeSession: DatabaseSession {
     }
 
     func unlock() throws(DatabaseError) { try world.callDatabase("unlock") }
+
+    func roles(withPrefix prefix: String) throws(DatabaseError) -> [String] { world.state.roles }
+
+    func createRole(_ name: String) throws(DatabaseError) { world.state.roles.append(name) }
 
     /// It ignores the prefix, as a careless pattern would.
     func accounts(withPrefix prefix: String) throws(DatabaseError) -> [String] {

@@ -77,7 +77,7 @@ import Testing
         #expect(calls == ["work", "lock", "work", "create one in write", "disconnect"])
         world.state.work = [[]]
         let next = await round()
-        #expect(next == ["work", "lock", "list accounts", "list leases", "list accounts", "unlock"])
+        #expect(next == ["register", "work", "lock", "list accounts", "list leases", "list accounts", "unlock"])
     }
 
     @Test("A failure of the federation releases the lock, and registers the database again") func outage() async {

@@ -1,5 +1,6 @@
 import DatabaseServing
 import StrictJSON
+import Telemetry
 import Testing
 
 @Suite struct RotationTests {
@@ -13,10 +14,10 @@ import Testing
     /// Each call is by a new program, which knows nothing of the earlier ones.
     private var worker: RotationWorker { RotationWorker(driver: world, store: world, monitor: quietMonitor()) }
 
-    /// Adds a version from 1970, which is due.
-    private func store(_ text: String?, at path: String = "secret/db") {
+    /// Adds a version. One from 1970 is due.
+    private func store(_ text: String?, at path: String = "secret/db", writtenAt: Int64 = 0) {
         let version = UInt64(world.state.secrets[path, default: []].count + 1)
-        let secret = StoredSecret(version: version, writtenAt: 0, value: text.map { Array($0.utf8) })
+        let secret = StoredSecret(version: version, writtenAt: writtenAt, value: text.map { Array($0.utf8) })
         world.state.secrets[path, default: []].append(secret)
     }
 
@@ -29,6 +30,23 @@ import Testing
         try JSON(parsing: world.state.secrets[path]?.last?.value ?? [])[name]?.text
     }
 
+    private var now: Int64 { Timestamp.now().nanoseconds / 1_000_000 }
+
+    /// Returns the accounts as they are afterwards.
+    @discardableResult
+    private func rotate(times: Int = 1) async throws -> [String: String] {
+        for _ in 0..<times { _ = try await worker.rotateNow(rule, isForced: true) }
+        return world.state.accounts
+    }
+
+    /// Leaves a pending password that its account has, and returns it.
+    private func failToPublish() async throws -> String {
+        world.state.federationFaults = ["write secret/db"]
+        #expect((try? await worker.attend(to: rule)) == nil)
+        world.state.federationFaults = []
+        return try #require(try field("password", of: rule.pendingSecret))
+    }
+
     private func expectPublishedLoginWorks() throws {
         let account = try #require(try field("username"))
         #expect(try field("password") == world.state.accounts[account])
@@ -37,7 +55,8 @@ import Testing
     @Test("A password is committed, set, tested and published, in this order") func order() async throws {
         startWithDueLogin()
         _ = try await worker.attend(to: rule)
-        #expect(world.takeCalls() == ["lock"] + Self.steps + ["write secret/db.pending", "disconnect"])
+        let record = "write secret/db.pending"
+        #expect(world.takeCalls() == ["lock", record, "login a"] + Self.steps + [record, "disconnect"])
         try expectPublishedLoginWorks()
         #expect(try field("host") == "db")
         #expect(try field("password", of: rule.pendingSecret) == nil)
@@ -68,7 +87,8 @@ import Testing
         _ = try await worker.attend(to: rule)
         try expectPublishedLoginWorks()
         #expect(try field("username") == "b")
-        if let pending { #expect(try field("password") == pending) }
+        // Its first owner may still publish a password that the account has.
+        #expect(try (field("password") == pending) == Self.steps[2...].contains(step))
     }
 
     @Test("A stale read never changes the account that is published", arguments: [0, 1, 2])
@@ -89,13 +109,62 @@ import Testing
         #expect(world.takeCalls() == ["lock", "disconnect"])
     }
 
-    @Test("A published password that the database refuses is replaced, and never set again") func refused() async throws
-    {
-        _ = try await worker.attend(to: rule)
-        world.state.accounts["a"] = "from a lost rotation"
+    @Test("A database that has lost one rotation keeps the login that applications may still have")
+    func shortRestore() async throws {
+        let saved = try await rotate(times: 2)
+        try await rotate()
+        world.state.accounts = saved
         _ = try await worker.attend(to: rule)
         try expectPublishedLoginWorks()
-        #expect(world.state.accounts["a"] == "from a lost rotation")
+        #expect(world.state.accounts["b"] == saved["b"])
+        #expect(world.state.accounts["a"] != saved["a"])
+    }
+
+    @Test("A database that has lost more rotations keeps no retired password", arguments: [2, 3])
+    func longRestore(lost: Int) async throws {
+        let saved = try await rotate(times: 2)
+        try await rotate(times: lost)
+        world.state.accounts = saved
+        _ = try await worker.attend(to: rule)
+        try expectPublishedLoginWorks()
+        #expect(Set(world.state.accounts.values).isDisjoint(with: saved.values))
+    }
+
+    @Test("A wrong password in the secret does not end the right one") func mistypedPassword() async throws {
+        let before = try await rotate()
+        store(#"{"username":"a","password":"mistyped"}"#, writtenAt: now)
+        _ = try await worker.attend(to: rule)
+        try expectPublishedLoginWorks()
+        #expect(world.state.accounts["a"] == before["a"])
+    }
+
+    @Test("A write of another field does not postpone the rotation") func otherField() async throws {
+        let halfPeriod = rule.everyMilliseconds / 2
+        world.state.accounts = ["a": "first"]
+        store(#"{"username":"a","password":"first"}"#, writtenAt: now - halfPeriod)
+        _ = try await worker.attend(to: rule)
+        #expect(try field("username") == "a")
+        store(#"{"username":"a","password":"first","host":"new"}"#, writtenAt: now)
+        var shorter = rule
+        shorter.everyMilliseconds = halfPeriod
+        _ = try await worker.attend(to: shorter)
+        #expect(try field("username") == "b")
+    }
+
+    @Test("A secret that has lost its login ends no password") func lostLogin() async throws {
+        let before = try await rotate()
+        store(#"{"host":"new"}"#, writtenAt: now)
+        #expect((try? await worker.attend(to: rule)) == nil)
+        #expect(world.state.accounts == before)
+    }
+
+    @Test("A program at another server changes neither that server nor the secret") func otherServer() async throws {
+        try await rotate()
+        world.state.roles = []
+        world.state.accounts = ["a": "staging", "b": "staging"]
+        #expect((try? await worker.attend(to: rule)) == nil)
+        #expect(world.state.accounts == ["a": "staging", "b": "staging"])
+        #expect(world.state.secrets[rule.secret]?.count == 1)
     }
 
     @Test("A login that fails for another reason starts no rotation") func unreachable() async throws {
@@ -108,11 +177,14 @@ import Testing
 
     @Test("A pending password that a restore has brought back is not used") func oldPending() async throws {
         startWithDueLogin()
-        store(#"{"username":"b","password":"retired","replaces":1,"drawnAt":0}"#, at: rule.pendingSecret)
+        let retired = try await failToPublish()
+        let backup = world.state.secrets
+        _ = try await worker.attend(to: rule)
+        try await rotate(times: 2)
+        world.state.secrets = backup
         _ = try await worker.attend(to: rule)
         try expectPublishedLoginWorks()
-        #expect(try field("username") == "b")
-        #expect(try field("password") != "retired")
+        #expect(!world.state.accounts.values.contains(retired))
     }
 
     @Test("A rotation that keeps failing is retried less often, but once a minute") func retries() {
@@ -122,9 +194,27 @@ import Testing
 
     @Test("A rotation on demand alternates between the accounts") func onDemand() async throws {
         for account in ["a", "b", "a"] {
-            #expect(try await worker.rotateNow(rule).account == account)
+            #expect(try await worker.rotateNow(rule, isForced: true).account == account)
             try expectPublishedLoginWorks()
         }
+    }
+
+    @Test("Only a forced demand replaces a young password") func secondDemand() async throws {
+        startWithDueLogin()
+        #expect(try await worker.rotateNow(rule, isForced: false).account == "b")
+        #expect((try? await worker.rotateNow(rule, isForced: false)) == nil)
+        #expect(world.state.accounts["a"] == "first")
+    }
+
+    @Test("A demand draws a new password, and the owner of the pending one can no longer publish it")
+    func demandAfterLeak() async throws {
+        startWithDueLogin()
+        let leaked = try await failToPublish()
+        _ = world.takeCalls()
+        let accounts = try await rotate()
+        #expect(!accounts.values.contains(leaked))
+        let changes = world.takeCalls().filter { $0 == "write secret/db" || $0 == "set password of b" }
+        #expect(changes == ["write secret/db", "set password of b", "write secret/db"])
     }
 
     @Test(

@@ -46,6 +46,20 @@ extension Operations {
             }
         }
 
+        @Test func `a database stays with its server until it is removed`() async throws {
+            try await LeaseSite.run { site in
+                let other = await refusal { try await site.register(roles: [], marks: ["second"]) }
+                #expect(other?.message.contains("has the role first") == true)
+                let changed = try await site.register(roles: ["stock"], marks: ["a", "first"])
+                #expect(changed.registration.serverMark == "first")
+
+                let name = try DatabaseName(parsing: LeaseSite.orders)
+                _ = try await site.databases.remove(name, context: site.node.context())
+                let moved = try await site.register(marks: ["second"])
+                #expect(moved.registration.serverMark == "second")
+            }
+        }
+
         @Test func `a registration takes neither a role, nor a mount, nor the engine of leases`() async throws {
             try await LeaseSite.run { site in
                 let lease = try await site.lease()
@@ -55,7 +69,7 @@ extension Operations {
                 let engine = await refusal { try await site.register(engine: .mariadb) }
                 let removal = await refusal { try await site.databases.remove(name, context: site.node.context()) }
                 #expect(role?.code == .alreadyExists && mount?.code == .alreadyExists)
-                #expect(engine?.code == .invalidRequest && removal?.code == .invalidRequest)
+                #expect(engine?.code == .alreadyExists && removal?.code == .invalidRequest)
 
                 try await site.register(roles: [])
                 let renewal = await refusal { try await site.renew(lease, by: 60) }

@@ -56,13 +56,12 @@ struct LeaseSite: Sendable {
     /// Each role has a ttl of one hour, and lasts at most two.
     @discardableResult
     func register(
-        _ name: String = orders, engine: DatabaseRegistration.Engine = .postgresql, roles: [String] = ["shop"]
-    )
-        async throws -> RegisteredDatabase
-    {
+        _ name: String = orders, engine: DatabaseRegistration.Engine = .postgresql, roles: [String] = ["shop"],
+        marks: [String] = ["first"]
+    ) async throws -> RegisteredDatabase {
         let terms = roles.map { DatabaseRegistration.Role(name: $0, ttl: 3600, maximumTTL: 7200) }
         return try await databases.register(
-            DatabaseName(parsing: name), engine: engine, roles: terms, context: node.context())
+            DatabaseName(parsing: name), engine: engine, roles: terms, serverMarks: marks, context: node.context())
     }
 
     // MARK: The program

@@ -135,7 +135,7 @@ extension Diagnosis {
         let leases = count == 0 ? "no lease" : count == 1 ? "1 lease" : "\(count) leases"
         add(
             count == 0 ? .ok : .warning, .lease, name, "the removal of a database account is overdue for \(leases)",
-            advice: "check that claviger-database runs and reaches its database, because the passwords may still "
+            advice: "check that claviger-database runs, and see its log, because the passwords may still "
                 + "work; 'claviger lease list' shows the accounts", placement: name)
     }
 

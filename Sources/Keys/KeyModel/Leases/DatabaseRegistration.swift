@@ -25,14 +25,21 @@ package struct DatabaseRegistration: Hashable, Sendable {
     }
 
     package let engine: Engine
+    /// A role of the database server, by which programs know that they have reached the same server.
+    package let serverMark: String
     /// By name.
     package let roles: [Role]
     /// Who has made the latest change, and when, in milliseconds since 1970.
     package let registrar: String
     package let registeredAt: Int64
 
-    /// Throws `invalidRequest` with the rule that a role breaks.
-    package init(engine: Engine, roles: [Role], registrar: String, registeredAt: Int64) throws(KMSError) {
+    /// Throws `invalidRequest` with the rule that the mark or a role breaks.
+    package init(engine: Engine, serverMark: String, roles: [Role], registrar: String, registeredAt: Int64)
+        throws(KMSError)
+    {
+        guard NameRules.isKeyPart(serverMark) else {
+            throw KMSError(.invalidRequest, "the mark of a server has \(DatabasePath.nameRule)")
+        }
         guard roles.count <= LeaseLimits.rolesOfDatabase else {
             throw KMSError(.invalidRequest, "a database has at most \(LeaseLimits.rolesOfDatabase) roles")
         }
@@ -51,6 +58,7 @@ package struct DatabaseRegistration: Hashable, Sendable {
             }
         }
         self.engine = engine
+        self.serverMark = serverMark
         self.roles = sorted
         self.registrar = registrar
         self.registeredAt = registeredAt
@@ -60,8 +68,8 @@ package struct DatabaseRegistration: Hashable, Sendable {
     package init?(body: [UInt8]) {
         var reader = ByteReader(body)
         guard reader.expect([LeaseFields.format]), let word = LeaseFields.text(from: &reader),
-            let engine = Engine(rawValue: word), let registrar = LeaseFields.text(from: &reader),
-            let registeredAt = LeaseFields.date(from: &reader)
+            let engine = Engine(rawValue: word), let serverMark = LeaseFields.text(from: &reader),
+            let registrar = LeaseFields.text(from: &reader), let registeredAt = LeaseFields.date(from: &reader)
         else { return nil }
         var roles: [Role] = []
         while !reader.isAtEnd {
@@ -71,7 +79,7 @@ package struct DatabaseRegistration: Hashable, Sendable {
             roles.append(Role(name: name, ttl: ttl, maximumTTL: maximumTTL))
         }
         let read = try? DatabaseRegistration(
-            engine: engine, roles: roles, registrar: registrar, registeredAt: registeredAt)
+            engine: engine, serverMark: serverMark, roles: roles, registrar: registrar, registeredAt: registeredAt)
         guard let read, read.roles == roles else { return nil }
         self = read
     }
@@ -79,6 +87,7 @@ package struct DatabaseRegistration: Hashable, Sendable {
     package var body: [UInt8] {
         var bytes = [LeaseFields.format]
         LeaseFields.append(engine.rawValue, to: &bytes)
+        LeaseFields.append(serverMark, to: &bytes)
         LeaseFields.append(registrar, to: &bytes)
         bytes.append(bigEndian: registeredAt)
         for role in roles {

@@ -88,8 +88,8 @@ struct LeaseCommand: ParsableCommand {
             }
             guard left > 0, !noWait else { return }
             throw CommandFailure(
-                "the leases have ended, but their passwords may still work: check that claviger-database runs and "
-                    + "reaches its database")
+                "the leases have ended, but their passwords may still work: check that claviger-database runs, and "
+                    + "see its log")
         }
     }
 }

@@ -21,6 +21,7 @@ package struct DatabaseRow: Encodable {
     let engine: String
     let roles: [Role]
     let accountPrefix: String
+    let serverMark: String
     let registeredBy: String
     @Nullable var registeredAt: String?
 
@@ -33,6 +34,7 @@ package struct DatabaseRow: Encodable {
         }
         roles = database.roles.map { Role(name: $0.name, ttlSeconds: $0.ttlSeconds, maxTTLSeconds: $0.maxTtlSeconds) }
         accountPrefix = database.accountPrefix
+        serverMark = database.serverMark
         registeredBy = database.registeredBy
         registeredAt = Timestamp.text(database.registeredAt)
     }

@@ -23,13 +23,14 @@ extension FailoverClient {
 
     /// Stores the database and replaces its roles. It writes nothing if they are as they were.
     package func registerDatabase(
-        _ name: String, engine: Claviger_V1_DatabaseEngine, roles: [Claviger_V1_DatabaseRole],
+        _ name: String, engine: Claviger_V1_DatabaseEngine, roles: [Claviger_V1_DatabaseRole], serverMarks: [String],
         timeout: TimeAmount? = nil
     ) async throws(ClientError) -> Claviger_V1_Database {
         var request = Claviger_V1_RegisterDatabaseRequest()
         request.name = name
         request.engine = engine
         request.roles = roles
+        request.serverMarks = serverMarks
         let reply: Claviger_V1_RegisterDatabaseResponse = try await send(
             DatabaseMethod.registerDatabase.path, request, toLeaderOf: name, changesNothing: false, timeout: timeout)
         return reply.database

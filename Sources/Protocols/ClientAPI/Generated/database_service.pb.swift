@@ -97,6 +97,9 @@ package nonisolated struct Claviger_V1_Database: Sendable {
 
   package var registeredAt: Int64 = 0
 
+  /// The role by which programs know the database's server.
+  package var serverMark: String = String()
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -109,11 +112,14 @@ package nonisolated struct Claviger_V1_RegisterDatabaseRequest: Sendable {
 
   package var name: String = String()
 
-  /// It cannot change while the database has leases.
+  /// It cannot change while the database is registered.
   package var engine: Claviger_V1_DatabaseEngine = .unspecified
 
   /// At most 100.
   package var roles: [Claviger_V1_DatabaseRole] = []
+
+  /// 1 to 64 roles that mark the caller's server. A new database keeps the first, which later callers must have.
+  package var serverMarks: [String] = []
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -428,7 +434,7 @@ nonisolated extension Claviger_V1_DatabaseRole: SwiftProtobuf.Message, SwiftProt
 
 nonisolated extension Claviger_V1_Database: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".Database"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}engine\0\u{1}roles\0\u{3}account_prefix\0\u{3}registered_by\0\u{3}registered_at\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}engine\0\u{1}roles\0\u{3}account_prefix\0\u{3}registered_by\0\u{3}registered_at\0\u{3}server_mark\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -442,6 +448,7 @@ nonisolated extension Claviger_V1_Database: SwiftProtobuf.Message, SwiftProtobuf
       case 4: try { try decoder.decodeSingularStringField(value: &self.accountPrefix) }()
       case 5: try { try decoder.decodeSingularStringField(value: &self.registeredBy) }()
       case 6: try { try decoder.decodeSingularInt64Field(value: &self.registeredAt) }()
+      case 7: try { try decoder.decodeSingularStringField(value: &self.serverMark) }()
       default: break
       }
     }
@@ -466,6 +473,9 @@ nonisolated extension Claviger_V1_Database: SwiftProtobuf.Message, SwiftProtobuf
     if self.registeredAt != 0 {
       try visitor.visitSingularInt64Field(value: self.registeredAt, fieldNumber: 6)
     }
+    if !self.serverMark.isEmpty {
+      try visitor.visitSingularStringField(value: self.serverMark, fieldNumber: 7)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -476,6 +486,7 @@ nonisolated extension Claviger_V1_Database: SwiftProtobuf.Message, SwiftProtobuf
     if lhs.accountPrefix != rhs.accountPrefix {return false}
     if lhs.registeredBy != rhs.registeredBy {return false}
     if lhs.registeredAt != rhs.registeredAt {return false}
+    if lhs.serverMark != rhs.serverMark {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -483,7 +494,7 @@ nonisolated extension Claviger_V1_Database: SwiftProtobuf.Message, SwiftProtobuf
 
 nonisolated extension Claviger_V1_RegisterDatabaseRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".RegisterDatabaseRequest"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}engine\0\u{1}roles\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}engine\0\u{1}roles\0\u{3}server_marks\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -494,6 +505,7 @@ nonisolated extension Claviger_V1_RegisterDatabaseRequest: SwiftProtobuf.Message
       case 1: try { try decoder.decodeSingularStringField(value: &self.name) }()
       case 2: try { try decoder.decodeSingularEnumField(value: &self.engine) }()
       case 3: try { try decoder.decodeRepeatedMessageField(value: &self.roles) }()
+      case 4: try { try decoder.decodeRepeatedStringField(value: &self.serverMarks) }()
       default: break
       }
     }
@@ -509,6 +521,9 @@ nonisolated extension Claviger_V1_RegisterDatabaseRequest: SwiftProtobuf.Message
     if !self.roles.isEmpty {
       try visitor.visitRepeatedMessageField(value: self.roles, fieldNumber: 3)
     }
+    if !self.serverMarks.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.serverMarks, fieldNumber: 4)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -516,6 +531,7 @@ nonisolated extension Claviger_V1_RegisterDatabaseRequest: SwiftProtobuf.Message
     if lhs.name != rhs.name {return false}
     if lhs.engine != rhs.engine {return false}
     if lhs.roles != rhs.roles {return false}
+    if lhs.serverMarks != rhs.serverMarks {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

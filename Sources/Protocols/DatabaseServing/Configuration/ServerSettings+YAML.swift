@@ -38,7 +38,10 @@ extension ServerSettings {
         // libpq would take a comma for the start of a second host.
         let isPath = host.hasPrefix("/") && !host.utf8.contains(0) && !host.utf8.contains(UInt8(ascii: ","))
         guard isPath || HostPort.isHost(host) else {
-            throw value.error("'\(host)' is not a host name, an address, or the absolute path of a socket")
+            // The text is not repeated, because the URL of a connection has a password.
+            throw value.error(
+                "is not a host name, an address, or the absolute path of a socket; the port, the user and the "
+                    + "database have fields of their own")
         }
         return host
     }

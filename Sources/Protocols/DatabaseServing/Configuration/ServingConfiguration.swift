@@ -85,6 +85,6 @@ package struct RotationRule: Sendable {
     package var accounts: [String]
     package var everyMilliseconds: Int64
 
-    /// The secret that holds a password from its drawing until its publication.
+    /// The secret that holds the rotation's record, and a password from its drawing until its publication.
     package var pendingSecret: String { secret + ".pending" }
 }

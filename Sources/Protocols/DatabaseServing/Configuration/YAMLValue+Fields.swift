@@ -9,7 +9,8 @@ extension YAMLValue {
 
     func absolutePath() throws(DocumentError) -> String {
         let path = try text()
-        guard path.hasPrefix("/"), !path.utf8.contains(0) else { throw error("'\(path)' is not an absolute path") }
+        // The text is not repeated, because people write the password itself into `passwordFile`.
+        guard path.hasPrefix("/"), !path.utf8.contains(0) else { throw error("is not an absolute path") }
         return path
     }
 

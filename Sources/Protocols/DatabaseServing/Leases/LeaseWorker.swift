@@ -18,6 +18,8 @@ package actor LeaseWorker {
     private var session: (any DatabaseSession)?
     /// Nil until the database is registered.
     private var names: AccountNames?
+    /// When the registration had last changed, as this program knows.
+    private var registeredAt: Int64?
     private var nextSweep = ContinuousClock.now
 
     package nonisolated var unownedExecutor: UnownedSerialExecutor { executor.asUnownedSerialExecutor() }
@@ -51,7 +53,7 @@ package actor LeaseWorker {
         } catch {
             if !Task.isCancelled { monitor.noteOutage(error) }
             // An outage may have been a restore of either side, so both are compared again afterwards.
-            if error is ClientError { names = nil } else { session = nil }
+            if !(error is ClientError) { session = nil }
             nextSweep = .now
             return false
         }
@@ -62,8 +64,10 @@ package actor LeaseWorker {
         self.session = session
         try session.requirePrimary()
         monitor.noteContact(with: .database)
-        let names = try await registeredNames()
         let isSweepDue = nextSweep <= .now
+        // No sweep may judge by the accounts of another server, and a twin with another file may have changed the roles.
+        if isSweepDue { self.names = nil }
+        let names = try await registeredNames(on: session)
         // This answer only ends the wait. The work itself is read again under the lock.
         let waiting = try await source.work(
             wait: isSweepDue ? .zero : Self.waitForWork, skipping: steps.skippedLeases(at: .now))
@@ -83,10 +87,12 @@ package actor LeaseWorker {
         try session.unlock()
     }
 
-    private func registeredNames() async throws -> AccountNames {
+    private func registeredNames(on session: any DatabaseSession) async throws -> AccountNames {
         if let names { return names }
-        let prefix = try await source.register()
-        guard let registered = AccountNames(prefix: prefix) else {
+        let database = try await source.register(serverMarks: ServerMarks(on: session).all)
+        if let registeredAt, registeredAt != database.registeredAt { monitor.noteChangedRegistration() }
+        registeredAt = database.registeredAt
+        guard let registered = AccountNames(prefix: database.accountPrefix) else {
             throw ClientError(.internalError, "a node has named an account prefix of an unknown form")
         }
         names = registered

@@ -1,6 +1,4 @@
 import ClientAPI
-import DatabasePasswords
-import Telemetry
 
 /// Rotates standing passwords. Only the account that the secret does not name gets a new password, so the published
 /// login and the one before it both work between two rotations.
@@ -8,8 +6,7 @@ package actor RotationWorker {
     /// Between two tests of a published login, in milliseconds.
     private static let checkInterval: Int64 = 60_000
     private static let firstRetryInterval: Int64 = 5000
-    /// Enough to confirm, draw and finish, also if the secret changes once meanwhile.
-    private static let mostSteps = 5
+    private static let mostAttempts = 5
 
     private let executor = BlockingExecutor(label: "database-rotations")
     private let driver: any DatabaseDriver
@@ -23,9 +20,6 @@ package actor RotationWorker {
         self.store = store
         self.monitor = monitor
     }
-
-    /// In milliseconds since 1970.
-    private var now: Int64 { Timestamp.now().nanoseconds / 1_000_000 }
 
     /// The milliseconds to wait after so many failures in a row. They grow, because each attempt may write a version
     /// of the pending secret.
@@ -58,107 +52,46 @@ package actor RotationWorker {
     /// after a restore. Returns the milliseconds until the next look.
     package func attend(to rule: RotationRule) async throws -> Int64 {
         store.forgetWrites()
-        var state = try await read(rule).state
-        if case .wait = state.nextStep(at: now) {
-            if try isAccepted(state.published) { return pause(until: state.dueAt) }
-            monitor.noteRefusedLogin(in: rule.secret)
-            state.rejectedVersion = state.published.version
+        var record = try RotationRecord(await store.read(rule.pendingSecret), of: rule)
+        let stored = record.bytes
+        let published = try PublishedLogin(await store.read(rule.secret), of: rule)
+        try record.follow(published, of: rule)
+        let dueAt = record.dueAt(published, by: rule)
+        if RotationSteps.now < dueAt, record.bytes == stored, let login = published.login, try driver.accepts(login) {
+            return pause(until: dueAt)
         }
         // Another program that has the lock is doing the same.
-        guard let outcome = try await rotate(rule, rejecting: state.rejectedVersion) else { return 0 }
+        guard let outcome = try await look(at: rule, on: .schedule) else { return 0 }
         return pause(until: outcome.dueAt)
     }
 
-    /// Replaces the published login now, and returns the new one.
-    package func rotateNow(_ rule: RotationRule) async throws -> PublishedLogin {
-        for _ in 0..<Self.mostSteps {
-            let version = try await store.read(rule.secret).version
-            // Without a rotation of its own, the version may have been a stale one.
-            if let outcome = try await rotate(rule, rejecting: version), outcome.hasRotated { return outcome.published }
+    /// Replaces the published login now, and returns the new one. Without `isForced`, it refuses if that login is
+    /// less than an hour old.
+    package func rotateNow(_ rule: RotationRule, isForced: Bool) async throws -> PublishedLogin {
+        for _ in 0..<Self.mostAttempts {
+            if let outcome = try await look(at: rule, on: .demand(isForced: isForced)) { return outcome.published }
         }
         throw RotationError("another program keeps rotating \(rule.secret); try again")
     }
 
-    private func pause(until due: Int64) -> Int64 { min(max(due - now, 0), Self.checkInterval) }
-
-    private func isAccepted(_ login: PublishedLogin) throws(DatabaseError) -> Bool {
-        guard let account = login.account, let password = login.password else { return false }
-        do {
-            try driver.testLogin(of: account, password: password)
-            return true
-        } catch {
-            guard error.kind == .wrongPassword else { throw error }
-            return false
-        }
-    }
-
-    private func read(_ rule: RotationRule) async throws -> (state: RotationState, pendingVersion: UInt64) {
-        let pending = try await store.read(rule.pendingSecret)
-        let published = try await store.read(rule.secret)
-        let state = RotationState(
-            rule: rule, published: try PublishedLogin(published, of: rule),
-            pending: try PendingLogin.read(pending, of: rule))
-        return (state, pending.version)
-    }
-
-    // MARK: - Under the lock
-
-    private struct Outcome {
-        let published: PublishedLogin
-        let dueAt: Int64
-        let hasRotated: Bool
-    }
+    private func pause(until due: Int64) -> Int64 { min(max(due - RotationSteps.now, 0), Self.checkInterval) }
 
     /// Returns nil if another program has the lock, or has written one of the secrets first.
-    private func rotate(_ rule: RotationRule, rejecting version: UInt64?) async throws -> Outcome? {
+    private func look(at rule: RotationRule, on occasion: RotationSteps.Occasion) async throws
+        -> RotationSteps.Outcome?
+    {
         // The end of the session releases the lock.
         let session = try driver.connect()
         defer { withExtendedLifetime(session) {} }
         guard try session.lock("rotation \(rule.accounts.sorted().joined(separator: " "))") else { return nil }
-        var (state, pendingVersion) = try await read(rule)
-        state.rejectedVersion = version
+        let stored = try await store.read(rule.pendingSecret)
+        var steps = try RotationSteps(rule, stored: stored, on: session, driver: driver, store: store, monitor: monitor)
         do {
-            for _ in 0..<Self.mostSteps {
-                let pending: PendingLogin
-                switch state.nextStep(at: now) {
-                case .wait:
-                    return Outcome(published: state.published, dueAt: state.dueAt, hasRotated: false)
-                case .finish(let login):
-                    return try await finish(login, in: state, pendingVersion: pendingVersion, on: session)
-                case .confirm(let login):
-                    pending = login
-                case .draw(let account):
-                    pending = PendingLogin(
-                        account: account, password: .random(), replaces: state.published.version, drawnAt: now)
-                }
-                pendingVersion = try await store.write(pending.bytes, to: rule.pendingSecret, replacing: pendingVersion)
-                state.pending = pending
-                state.published = try PublishedLogin(await store.read(rule.secret), of: rule)
-                state.isConfirmed = true
-            }
+            return try await steps.run(on: occasion)
         } catch let error as ClientError where error.code == .generationConflict {
             // The next read must not come before the holder has the other write.
             try await Task.sleep(for: .milliseconds(200))
             return nil
         }
-        throw RotationError("somebody else keeps writing \(rule.secret); only the rotation may change it that often")
-    }
-
-    private func finish(
-        _ login: PendingLogin, in state: RotationState, pendingVersion: UInt64, on session: any DatabaseSession
-    ) async throws -> Outcome {
-        let rule = state.rule
-        try session.setPassword(of: login.account, to: login.password)
-        try driver.testLogin(of: login.account, password: login.password)
-        let value = state.published.replaced(by: login)
-        let version = try await store.write(value, to: rule.secret, replacing: login.replaces)
-        monitor.noteRotation(of: rule.secret, account: login.account, version: version)
-        do throws(ClientError) {
-            try await store.write(PendingLogin.none, to: rule.pendingSecret, replacing: pendingVersion)
-        } catch {
-            // Ignoring a failure is safe: a pending login counts only for the version that it replaces.
-        }
-        let published = try PublishedLogin(StoredSecret(version: version, writtenAt: now, value: value), of: rule)
-        return Outcome(published: published, dueAt: now + rule.everyMilliseconds, hasRotated: true)
     }
 }

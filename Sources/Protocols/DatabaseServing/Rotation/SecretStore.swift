@@ -1,6 +1,6 @@
 package import ClientAPI
 
-/// The current version of a secret.
+/// One version of a secret.
 package struct StoredSecret: Sendable {
     package static let absent = StoredSecret(version: 0, writtenAt: 0, value: nil)
 
@@ -20,11 +20,15 @@ package struct StoredSecret: Sendable {
 
 /// The secrets of one tenant, by `mount/path`.
 package protocol SecretStore: Sendable {
-    /// The answer may be stale, but it has everything that was committed before this store's latest write.
-    func read(_ path: String) async throws(ClientError) -> StoredSecret
+    /// The answer may be stale, but it has everything that was committed before this store's latest write. Version 0
+    /// stands for the current one.
+    func read(_ path: String, version: UInt64) async throws(ClientError) -> StoredSecret
     /// Returns the new version. It throws `generationConflict` unless `version` is the current one.
-    @discardableResult
-    func write(_ value: [UInt8], to path: String, replacing version: UInt64) async throws(ClientError) -> UInt64
+    func write(_ value: [UInt8], to path: String, replacing version: UInt64) async throws(ClientError) -> StoredSecret
     /// Lets reads do without the earlier writes, for which they would wait in vain after a restore.
     func forgetWrites()
+}
+
+extension SecretStore {
+    func read(_ path: String) async throws(ClientError) -> StoredSecret { try await read(path, version: 0) }
 }

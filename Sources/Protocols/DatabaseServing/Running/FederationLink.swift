@@ -23,7 +23,7 @@ struct FederationLink: LeaseSource, SecretStore {
 
     // MARK: - Leases
 
-    func register() async throws(ClientError) -> String {
+    func register(serverMarks: [String]) async throws(ClientError) -> Claviger_V1_Database {
         let roles = configuration.roles.map { role in
             var message = Claviger_V1_DatabaseRole()
             message.name = role.name
@@ -32,7 +32,8 @@ struct FederationLink: LeaseSource, SecretStore {
             return message
         }
         let engine: Claviger_V1_DatabaseEngine = configuration.server.engine == .postgresql ? .postgresql : .mariadb
-        return try await client.registerDatabase(configuration.fullName, engine: engine, roles: roles).accountPrefix
+        return try await client.registerDatabase(
+            configuration.fullName, engine: engine, roles: roles, serverMarks: serverMarks)
     }
 
     func work(wait: Duration, skipping leases: [String]) async throws(ClientError) -> [Claviger_V1_DatabaseWork] {
@@ -49,9 +50,9 @@ struct FederationLink: LeaseSource, SecretStore {
 
     // MARK: - Secrets
 
-    func read(_ path: String) async throws(ClientError) -> StoredSecret {
+    func read(_ path: String, version: UInt64) async throws(ClientError) -> StoredSecret {
         do throws(ClientError) {
-            let reply = try await client.getSecret("\(configuration.tenant)/\(path)")
+            let reply = try await client.getSecret("\(configuration.tenant)/\(path)", version: version)
             return StoredSecret(
                 version: reply.version.number, writtenAt: reply.version.createdNanos / 1_000_000,
                 value: reply.value.isEmpty ? nil : Array(reply.value))
@@ -61,8 +62,9 @@ struct FederationLink: LeaseSource, SecretStore {
         }
     }
 
-    func write(_ value: [UInt8], to path: String, replacing version: UInt64) async throws(ClientError) -> UInt64 {
-        try await client.putSecret("\(configuration.tenant)/\(path)", value: value, cas: version).number
+    func write(_ value: [UInt8], to path: String, replacing version: UInt64) async throws(ClientError) -> StoredSecret {
+        let written = try await client.putSecret("\(configuration.tenant)/\(path)", value: value, cas: version)
+        return StoredSecret(version: written.number, writtenAt: written.createdNanos / 1_000_000, value: value)
     }
 
     func forgetWrites() { client.forgetWrittenSecrets() }

@@ -109,6 +109,10 @@ package final class ServingMonitor: Sendable {
         logger.notice("lease ended, because its account is gone", metadata: ["account": "\(account)"])
     }
 
+    func noteChangedRegistration() {
+        warn("the registration had changed, and has this file's roles again; give all programs the same file")
+    }
+
     func noteSweep() { sweepTime.set(Timestamp.now().nanoseconds / 1_000_000_000) }
 
     func noteFailedSweep(_ error: ClientError) { warn("cannot compare the accounts with the leases", error) }

@@ -45,11 +45,12 @@ package struct ServingRuntime: Sendable {
     }
 
     /// Performs one rotation, whether or not it is due, and returns what is published then.
-    package func rotateNow(_ rule: RotationRule) async throws -> PublishedLogin {
+    package func rotateNow(_ rule: RotationRule, isForced: Bool) async throws -> PublishedLogin {
         try checkPasswordFile()
         let link = try await FederationLink(configuration)
         let monitor = ServingMonitor(registry: MetricsRegistry(), logger: logger)
-        let published = try await RotationWorker(driver: driver, store: link, monitor: monitor).rotateNow(rule)
+        let worker = RotationWorker(driver: driver, store: link, monitor: monitor)
+        let published = try await worker.rotateNow(rule, isForced: isForced)
         await link.close()
         return published
     }

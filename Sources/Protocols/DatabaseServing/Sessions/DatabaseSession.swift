@@ -17,6 +17,11 @@ package protocol DatabaseSession: AnyObject {
     func lock(_ name: String) throws(DatabaseError) -> Bool
     func unlock() throws(DatabaseError)
 
+    /// The roles whose names begin with `prefix`.
+    func roles(withPrefix prefix: String) throws(DatabaseError) -> [String]
+    /// Creates a role that has no rights and no login.
+    func createRole(_ name: String) throws(DatabaseError)
+
     func accounts(withPrefix prefix: String) throws(DatabaseError) -> [String]
     func create(_ account: NewAccount) throws(DatabaseError)
     /// Returns false if there is no such account. `validUntil` is in milliseconds since 1970.

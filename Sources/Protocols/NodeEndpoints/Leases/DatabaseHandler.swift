@@ -42,7 +42,8 @@ package struct DatabaseHandler: NativeHandler {
         let roles = request.roles.map {
             DatabaseRegistration.Role(name: $0.name, ttl: $0.ttlSeconds, maximumTTL: $0.maxTtlSeconds)
         }
-        let database = try await service.register(name, engine: engine, roles: roles, context: context)
+        let database = try await service.register(
+            name, engine: engine, roles: roles, serverMarks: request.serverMarks, context: context)
         var reply = Claviger_V1_RegisterDatabaseResponse()
         reply.database = Self.message(database, of: name.tenant, in: name.placement)
         return reply
@@ -121,6 +122,7 @@ package struct DatabaseHandler: NativeHandler {
             return entry
         }
         row.accountPrefix = database.accountPrefix
+        row.serverMark = registration.serverMark
         row.registeredBy = registration.registrar
         row.registeredAt = registration.registeredAt
         return row

@@ -122,7 +122,7 @@ extension VaultCall {
         guard revocation.awaitingRemoval > 0 else { return .noContent }
         var error = VaultError.unavailable(
             "the revocation is stored, but the database has not confirmed the removal of every account "
-                + "(\(revocation.awaitingRemoval) left): check that claviger-database runs and reaches its database")
+                + "(\(revocation.awaitingRemoval) left): check that claviger-database runs, and see its log")
         error.isFinal = true
         throw error
     }

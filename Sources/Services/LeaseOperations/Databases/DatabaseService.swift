@@ -7,6 +7,8 @@ package import ServiceCore
 /// Stores what `claviger-database` says of its database, and gives that program its work. A quorum confirms every
 /// answer, and every call is harmless to repeat.
 package struct DatabaseService: Sendable {
+    private static let mostServerMarks = 64
+
     let core: NodeCore
     private let mounts: MountService
 
@@ -15,19 +17,24 @@ package struct DatabaseService: Sendable {
         mounts = MountService(core: core)
     }
 
-    /// Stores the database with exactly these roles, and adds its mount if the tenant lacks it.
+    /// Stores the database with exactly these roles, and adds its mount if the tenant lacks it. The first of the
+    /// server's marks binds a new database to that server.
     package func register(
         _ name: DatabaseName, engine: DatabaseRegistration.Engine, roles: [DatabaseRegistration.Role],
-        context: RequestContext
+        serverMarks: [String], context: RequestContext
     ) async throws(KMSError) -> RegisteredDatabase {
         try await core.serve(.serveDatabase, in: context) { call in
             let table = try await admit(to: name, call: &call)
+            guard let mark = serverMarks.first, serverMarks.count <= Self.mostServerMarks else {
+                throw KMSError(.invalidRequest, "a registration has 1 to \(Self.mostServerMarks) marks of its server")
+            }
             let wanted = try DatabaseRegistration(
-                engine: engine, roles: roles, registrar: context.principal, registeredAt: core.wallClock())
+                engine: engine, serverMark: mark, roles: roles, registrar: context.principal,
+                registeredAt: core.wallClock())
             var registration = wanted
             try await table.resources.write(request: "register database", idempotencyKey: [], call: &call) {
                 transaction, _ in
-                registration = try stage(wanted, at: name.path, in: table, &transaction)
+                registration = try stage(wanted, among: serverMarks, at: name.path, in: table, &transaction)
             }
             return try table.database(name.path, registration: registration)
         }
@@ -58,7 +65,7 @@ package struct DatabaseService: Sendable {
                 isPresent = try transaction.read(DatabaseRegistration.self, tenant: name.tenant, name: path) != nil
                 transaction.summary = isPresent ? "database \(path) removed" : "no database \(path) to remove"
                 guard isPresent else { return }
-                try requireNoLeases(of: name.path, in: table, before: "it is removed")
+                try requireNoLeases(of: name.path, in: table)
                 try transaction.delete(DatabaseRegistration.self, tenant: name.tenant, name: path)
             }
             return isPresent
@@ -80,13 +87,16 @@ package struct DatabaseService: Sendable {
 
     /// Returns the registration that is in force afterwards.
     private func stage(
-        _ wanted: DatabaseRegistration, at path: DatabasePath, in table: LeaseTable,
+        _ wanted: DatabaseRegistration, among serverMarks: [String], at path: DatabasePath, in table: LeaseTable,
         _ transaction: inout ResourceTransaction
     ) throws(KMSError) -> DatabaseRegistration {
         let tenant = table.tenant
         let present = try transaction.read(DatabaseRegistration.self, tenant: tenant, name: path.description)?.value
+        if let present, present.engine != wanted.engine || !serverMarks.contains(present.serverMark) {
+            throw Self.otherServer(than: present, at: path)
+        }
         let mount = try mounts.requireMount(holding: path.mount, of: tenant, in: &transaction)
-        if let present, present.engine == wanted.engine, present.roles == wanted.roles, mount?.engine == .database {
+        if let present, present.roles == wanted.roles, mount?.engine == .database {
             transaction.summary = "database \(path) is registered already"
             return present
         }
@@ -105,20 +115,29 @@ package struct DatabaseService: Sendable {
                 .alreadyExists,
                 "the database \(other.path) has the role \(role.name) already: rename the role, or use another mount")
         }
-        if let present, present.engine != wanted.engine {
-            try requireNoLeases(of: path, in: table, before: "its engine changes")
-        }
-        try transaction.put(wanted, tenant: tenant, name: path.description)
+        let registration = try DatabaseRegistration(
+            engine: wanted.engine, serverMark: present?.serverMark ?? wanted.serverMark, roles: wanted.roles,
+            registrar: wanted.registrar, registeredAt: wanted.registeredAt)
+        try transaction.put(registration, tenant: tenant, name: path.description)
         transaction.summary = "database \(path) of engine \(wanted.engine.rawValue) registered"
-        return wanted
+        return registration
     }
 
-    private func requireNoLeases(of path: DatabasePath, in table: LeaseTable, before change: String) throws(KMSError) {
+    /// A program at another server would end all leases as missing, and confirm removals that have not happened.
+    private static func otherServer(than present: DatabaseRegistration, at path: DatabasePath) -> KMSError {
+        KMSError(
+            .alreadyExists,
+            "the database \(path) is on the \(present.engine.rawValue) server that has the role \(present.serverMark), "
+                + "and this is another server: correct 'server' in the file. If this server has replaced that one, "
+                + "create the role here, or run `claviger database remove`")
+    }
+
+    private func requireNoLeases(of path: DatabasePath, in table: LeaseTable) throws(KMSError) {
         let count = try table.leases(of: path).count
         guard count > 0 else { return }
         throw KMSError(
             .invalidRequest,
-            "the database \(path) has \(count) \(count == 1 ? "lease" : "leases"): revoke them before \(change)")
+            "the database \(path) has \(count) \(count == 1 ? "lease" : "leases"): revoke them before it is removed")
     }
 }
 

@@ -34,7 +34,7 @@ extension LeaseService {
                 throw KMSError(
                     .deadlineExceeded,
                     "the database has not confirmed the renewal in time, so the account may end as before: check "
-                        + "that claviger-database runs and reaches its database")
+                        + "that claviger-database runs, and see its log")
             }
             let now = core.wallClock()
             guard confirmed.lapse(at: now) == nil else { throw KMSError.leaseExpired }

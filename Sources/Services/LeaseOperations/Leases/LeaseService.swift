@@ -86,7 +86,7 @@ package struct LeaseService: Sendable {
             throw KMSError(
                 .deadlineExceeded,
                 "the database has not answered \(unansweredOfDatabase) earlier requests, and gets no more until it "
-                    + "does: check that claviger-database runs and reaches its database")
+                    + "does: check that claviger-database runs, and see its log")
         }
         guard table.leaseCount < leasesOfTenant else {
             throw KMSError(
@@ -122,8 +122,8 @@ package struct LeaseService: Sendable {
             _ = try? await LeaseWriter(own: table, within: Self.timeToGiveUp).end([id], because: .notCreated)
             throw KMSError(
                 .deadlineExceeded,
-                "the database has not confirmed the account in time: check that claviger-database runs and reaches "
-                    + "its database")
+                "the database has not confirmed the account in time: check that claviger-database runs, and see its "
+                    + "log")
         }
         // The lease may be gone already, because the removal of an account that was never made is quick.
         let cause = lease?.cause.map { " (\($0.rawValue))" } ?? ""

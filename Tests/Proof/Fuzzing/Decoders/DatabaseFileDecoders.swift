@@ -36,21 +36,20 @@ enum DatabaseFileDecoders {
 
     private static let rotationSecret = FuzzedDecoder(
         "rotation-secret", from: "a caller", shape: .text,
-        seeds: { [Array(#"{"username":"b","password":"p","replaces":1,"drawnAt":5}"#.utf8)] },
+        seeds: { [Array(#"{"server":"s","since":5,"inUse":"a","username":"b","password":"p","replaces":1}"#.utf8)] },
         examine: { input in
             let rule = try ServingConfiguration.parse(example, source: "file").rotations[0]
             let secret = StoredSecret(version: 1, writtenAt: 0, value: input)
+            // The seed is both a record and a published login.
             guard let published = try? PublishedLogin(secret, of: rule),
-                let pending = try? PendingLogin.read(secret, of: rule)
+                var record = try? RotationRecord(secret, of: rule), (try? record.follow(published, of: rule)) != nil
             else { return .refused }
-            var state = RotationState(rule: rule, published: published, pending: pending)
-            state.isConfirmed = true
-            guard case .draw(let account) = state.nextStep(at: .max), account != published.account else {
-                throw FuzzFinding("a rotation of the account that is in use")
+            guard record.dueAt(published, by: rule) <= rule.everyMilliseconds else {
+                throw FuzzFinding("a record postpones a rotation")
             }
-            let next = StoredSecret(version: 2, writtenAt: 0, value: published.replaced(by: pending))
-            guard (try? PublishedLogin(next, of: rule))?.account == pending.account else {
-                throw FuzzFinding("the next version cannot be read")
+            let next = StoredSecret(version: 2, writtenAt: 0, value: record.bytes)
+            guard (try? RotationRecord(next, of: rule))?.bytes == record.bytes else {
+                throw FuzzFinding("the next record cannot be read")
             }
             return .accepted
         })

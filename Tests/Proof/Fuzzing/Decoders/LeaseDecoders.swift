@@ -26,7 +26,7 @@ enum LeaseDecoders {
     private static let database = FuzzedDecoder.body(
         "database-row",
         seeds: {
-            let head = BodySeed().texts("mariadb", "spiffe://d/db").numbers(1000, as: Int64.self)
+            let head = BodySeed().texts("mariadb", "mark", "spiffe://d/db").numbers(1000, as: Int64.self)
             return [head.texts("shop").numbers(60, 600, as: UInt32.self).bytes]
         }, rewriting: { DatabaseRegistration(body: $0)?.body })
 

@@ -27,7 +27,8 @@ import Testing
     @Test func `a registration keeps its roles by name, and refuses those beyond the limits`() throws {
         let longest = LeaseLimits.longestLife
         let good = [Role(name: "b", ttl: longest, maximumTTL: longest), Role(name: "a", ttl: 1, maximumTTL: 1)]
-        let registration = try DatabaseRegistration(engine: .mariadb, roles: good, registrar: "r", registeredAt: 5)
+        let registration = try DatabaseRegistration(
+            engine: .mariadb, serverMark: "m", roles: good, registrar: "r", registeredAt: 5)
         #expect(registration.roles == [good[1], good[0]])
         #expect(DatabaseRegistration(body: registration.body) == registration)
 
@@ -38,7 +39,8 @@ import Testing
             [good[0], good[1], good[0]], tooMany,
         ]
         for roles in bad {
-            let made = try? DatabaseRegistration(engine: .mariadb, roles: roles, registrar: "r", registeredAt: 5)
+            let made = try? DatabaseRegistration(
+                engine: .mariadb, serverMark: "m", roles: roles, registrar: "r", registeredAt: 5)
             #expect(made == nil, "\(roles.prefix(3))")
         }
     }
