@@ -65,7 +65,7 @@ package actor LeaseWorker {
         try session.requirePrimary()
         monitor.noteContact(with: .database)
         let isSweepDue = nextSweep <= .now
-        // No sweep may judge by the accounts of another server, and a twin with another file may have changed the roles.
+        // No sweep may judge by the accounts of another server, and a twin may have changed the roles.
         if isSweepDue { self.names = nil }
         let names = try await registeredNames(on: session)
         // This answer only ends the wait. The work itself is read again under the lock.
