@@ -73,6 +73,7 @@ def test_a_schedule_keeps_its_rule_and_ends_when_it_is_stopped_or_its_secret_goe
         assert "gets a new one every 30d" in run(f"generate {secret} --rule odd --every 30d").text
     assert re.fullmatch(r'["<\\f]{40}', fields(shared_federation, one)["password"])
 
+    assert "has a schedule for the field password" in refusal(f"generate {one} --field other --every 1d")
     run(f"rule put {scope} odd --length 4 --alphabet digits")
     rules = shared_federation.json("secret", "rule", "list", scope)
     assert [(row["name"], row["bits"]) for row in rules] == [("default", 190), ("hex", 256), ("odd", 13)]

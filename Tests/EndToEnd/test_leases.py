@@ -121,6 +121,8 @@ def test_commands_and_reports_show_leases_until_their_accounts_are_removed(vault
     assert "--prefix" in site.claviger(f"lease revoke {vault.scope}/{CREDS}", check=False).stderr
     mistyped = site.claviger(f"lease revoke {vault.scope}/{CREDS}/{'0' * 24}", check=False)
     assert (mistyped.code, "there is no lease" in mistyped.stderr) == (1, True)
+    assert "no lease begins" in site.claviger(f"lease revoke --prefix {vault.scope}/database/creds/shpo").stderr
+    assert "is a database" in site.claviger(f"lease revoke --prefix {program.name}", check=False).stderr
     outcome = site.json(f"lease revoke --prefix {vault.scope}/database --no-wait")
     assert (outcome["revoked"], outcome["awaitingRemoval"]) == (1, 2)
     assert "has 2 leases" in site.claviger(f"database remove {program.name}", check=False).stderr

@@ -66,6 +66,8 @@ final class MariaDBSession: DatabaseSession {
             """)
     }
 
+    func ends(ofAccountsWithPrefix prefix: String) throws(DatabaseError) -> [String: Int64] { [:] }
+
     /// The statements are no transaction, but nobody has the password until all have succeeded.
     func create(_ account: NewAccount) throws(DatabaseError) {
         let name = try fullName(account.name, at: accountHost)
@@ -83,8 +85,15 @@ final class MariaDBSession: DatabaseSession {
     }
 
     func setPassword(of account: String, to password: DatabasePassword) throws(DatabaseError) {
-        let hash = try connection.literal(password.mariaDBHash)
-        try connection.run("ALTER USER \(fullName(account, at: accountHost)) IDENTIFIED BY PASSWORD \(hash)")
+        let name = try fullName(account, at: accountHost.lowercased())
+        let present = try fullNames(of: account)
+        guard present.contains(name) else {
+            throw DatabaseError(.refused, "there is no account \(name); create it, or correct accountHost")
+        }
+        if let other = present.first(where: { $0 != name }) {
+            throw DatabaseError(.refused, "\(other) would keep its old password; drop or rename that account")
+        }
+        try connection.run("ALTER USER \(name) IDENTIFIED BY PASSWORD \(connection.literal(password.mariaDBHash))")
     }
 
     private func fullName(_ user: String, at host: String) throws(DatabaseError) -> String {

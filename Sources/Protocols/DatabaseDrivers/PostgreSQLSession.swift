@@ -62,6 +62,22 @@ final class PostgreSQLSession: DatabaseSession {
 
     func accounts(withPrefix prefix: String) throws(DatabaseError) -> [String] { try roles(withPrefix: prefix) }
 
+    func ends(ofAccountsWithPrefix prefix: String) throws(DatabaseError) -> [String: Int64] {
+        // An account without an end gets zero, which is the end of no lease.
+        let rows = try connection.run(
+            """
+            SELECT CASE WHEN isfinite(rolvaliduntil) THEN (extract(epoch FROM rolvaliduntil) * 1000)::bigint ELSE 0 END
+                || ' ' || rolname
+            FROM pg_roles WHERE starts_with(rolname, \(connection.literal(prefix)))
+            """)
+        var ends: [String: Int64] = [:]
+        for row in rows {
+            let end = row.prefix { $0 != " " }
+            ends[String(row.dropFirst(end.count + 1))] = Int64(end)
+        }
+        return ends
+    }
+
     func create(_ account: NewAccount) throws(DatabaseError) {
         let name = try connection.identifier(account.name)
         let verb = try number(of: account.name) == nil ? "CREATE" : "ALTER"

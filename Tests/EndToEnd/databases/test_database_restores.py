@@ -8,6 +8,8 @@ from database_site import SECRET, Shop, role
 from disasters import CENTRAL, NORTH, WEST, at, insist, launch
 from restore_site import RestoreSite
 
+from local_federation import wait_for
+
 pytestmark = needs_databases
 
 MISSING = "lease ended, because its account is gone"
@@ -100,6 +102,9 @@ def test_the_program_mends_a_database_that_has_lost_and_regained_accounts(vault_
         kept, lost, returned = (shop.lease() for _ in range(3))
         shop.revoke(returned)
         database.sql(f"DROP USER {lost.user}; CREATE USER {returned.user};")
+        if database.engine == "postgresql":
+            database.sql(f"ALTER USER {kept.user} VALID UNTIL '2001-01-01';")
         database.kill()
         database.start()
         assert shop.await_equality(kept.prefix) == {kept.user}
+        wait_for("the account has the end of its lease again", lambda: shop.works(kept))

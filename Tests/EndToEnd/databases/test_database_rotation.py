@@ -118,3 +118,11 @@ def test_of_two_operators_who_rotate_at_once_only_one_does(shop):
     assert sorted(result.code for result in results) == [0, 1]
     assert "--force" in "".join(result.stderr for result in results)
     assert shop.accepts(shop.await_version(1))
+
+
+@pytest.mark.parametrize("database", ENGINES[1:], indirect=True)
+def test_a_rotation_refuses_a_user_that_would_keep_its_password_at_another_host(shop, database):
+    rotation = shop.rotation("30d")
+    database.sql(f"CREATE USER {rotation['accounts'][0]}@elsewhere IDENTIFIED BY 'old';")
+    result = shop.program(rotations=[rotation]).run("--rotate", SECRET, check=False)
+    assert result.code == 1 and "would keep its old password" in result.stderr

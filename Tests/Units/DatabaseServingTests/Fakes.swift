@@ -34,6 +34,7 @@ final class World: Sendable {
         var federationFaults: Set<String> = []
         /// The password or the verifier of each account.
         var accounts: [String: String] = [:]
+        var ends: [String: Int64] = [:]
         var roles: [String] = []
         var isLockTaken = false
         var isReplica = false
@@ -154,6 +155,8 @@ private final class FakeSession: DatabaseSession {
         try world.callDatabase("list accounts")
         return world.state.accounts.keys.sorted()
     }
+
+    func ends(ofAccountsWithPrefix prefix: String) throws(DatabaseError) -> [String: Int64] { world.state.ends }
 
     func create(_ account: NewAccount) throws(DatabaseError) {
         try world.callDatabase("create \(account.name) in \(account.memberOf.joined(separator: " "))")

@@ -188,6 +188,15 @@ import Testing
         #expect(await round() == ["work"])
     }
 
+    @Test("A sweep gives each account the end of its lease") func sweepOfEnds() async {
+        addAccounts("equal", "later")
+        world.state.ends = [accountPrefix + "equal": 5, accountPrefix + "later": 9]
+        world.state.leases.activeAccounts = [accountPrefix + "equal", accountPrefix + "later"]
+        world.state.leases.activeUntil = [5, 7]
+        let calls = await round()
+        #expect(calls.suffix(3) == ["list accounts", "renew later", "unlock"])
+    }
+
     @Test("A sweep removes nothing without the list of its own leases", arguments: [true, false])
     func sweepWithoutList(isUnreachable: Bool) async {
         addAccounts("active")

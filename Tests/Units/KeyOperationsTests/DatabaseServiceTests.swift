@@ -41,7 +41,7 @@ extension Operations {
                 let own = try await site.databases.accounts(
                     of: DatabaseName(parsing: LeaseSite.orders), context: context)
                 let other = try await site.databases.accounts(of: DatabaseName(parsing: Self.stock), context: context)
-                #expect(own.active == [active.account] && own.changing == [ended.account])
+                #expect(own.active == [active] && own.changing == [ended.account])
                 #expect(other.active.isEmpty && other.changing.isEmpty)
             }
         }

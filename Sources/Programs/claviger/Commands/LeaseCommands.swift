@@ -83,6 +83,9 @@ struct LeaseCommand: ParsableCommand {
             var text = "\(name): \(answer.revoked.counted("lease")) \(force ? "deleted" : "revoked")"
             if left > 0 { text += "; \(left.counted("account awaits its", "accounts await their")) removal" }
             try federation.output.item(Row(scope: name, revoked: answer.revoked, awaitingRemoval: left), text: text)
+            if answer.revoked == 0, left == 0 {
+                Console.complain("warning: no lease begins with this name; compare it with `claviger lease list`")
+            }
             if force, answer.revoked > 0 {
                 Console.complain("warning: accounts may stay until claviger-database runs again, or you drop them")
             }

@@ -210,7 +210,8 @@ extension RestoreCommand {
         if leftOut > 0 {
             Console.complain(
                 "\(leftOut.counted("resource is", "resources are")) left out, for the reason in the column ADDED: "
-                    + "if a mount is in the way, remove it and run this command again")
+                    + "write missing versions anew; if it names a mount, add or remove that, and run this command again"
+            )
         }
         if isInVain || leftOut > 0 { throw ExitCode.failure }
     }

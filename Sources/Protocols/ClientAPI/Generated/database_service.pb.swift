@@ -328,6 +328,9 @@ package nonisolated struct Claviger_V1_ListDatabaseAccountsResponse: Sendable {
   /// These wait for their creation or their removal.
   package var changingAccounts: [String] = []
 
+  /// The ends of the leases of active_accounts, in their order.
+  package var activeUntil: [Int64] = []
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -841,7 +844,7 @@ nonisolated extension Claviger_V1_ListDatabaseAccountsRequest: SwiftProtobuf.Mes
 
 nonisolated extension Claviger_V1_ListDatabaseAccountsResponse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".ListDatabaseAccountsResponse"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}account_prefix\0\u{3}active_accounts\0\u{3}changing_accounts\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}account_prefix\0\u{3}active_accounts\0\u{3}changing_accounts\0\u{3}active_until\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -852,6 +855,7 @@ nonisolated extension Claviger_V1_ListDatabaseAccountsResponse: SwiftProtobuf.Me
       case 1: try { try decoder.decodeSingularStringField(value: &self.accountPrefix) }()
       case 2: try { try decoder.decodeRepeatedStringField(value: &self.activeAccounts) }()
       case 3: try { try decoder.decodeRepeatedStringField(value: &self.changingAccounts) }()
+      case 4: try { try decoder.decodeRepeatedInt64Field(value: &self.activeUntil) }()
       default: break
       }
     }
@@ -867,6 +871,9 @@ nonisolated extension Claviger_V1_ListDatabaseAccountsResponse: SwiftProtobuf.Me
     if !self.changingAccounts.isEmpty {
       try visitor.visitRepeatedStringField(value: self.changingAccounts, fieldNumber: 3)
     }
+    if !self.activeUntil.isEmpty {
+      try visitor.visitPackedInt64Field(value: self.activeUntil, fieldNumber: 4)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -874,6 +881,7 @@ nonisolated extension Claviger_V1_ListDatabaseAccountsResponse: SwiftProtobuf.Me
     if lhs.accountPrefix != rhs.accountPrefix {return false}
     if lhs.activeAccounts != rhs.activeAccounts {return false}
     if lhs.changingAccounts != rhs.changingAccounts {return false}
+    if lhs.activeUntil != rhs.activeUntil {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -49,8 +49,8 @@ package struct LeaseSteps {
         try await confirm(done.map { Claviger_V1_DatabaseWorkResult($0) }, missingAccounts: [])
     }
 
-    /// Removes the accounts that have no lease, and reports the leases that have no account. Returns false if some
-    /// accounts have not had their turn.
+    /// Removes the accounts that have no lease, reports the leases that have no account, and corrects the ends of
+    /// the others. Returns false if some accounts have not had their turn.
     package mutating func sweep(on session: any DatabaseSession, names: AccountNames) async throws -> Bool {
         // A lease is committed before its account is made, so the later list has the lease of every listed account.
         let accounts = try session.accounts(withPrefix: names.prefix).filter(names.contains)
@@ -68,7 +68,29 @@ package struct LeaseSteps {
         defer { failedOrphans = backoff }
         let removed = try remove(backoff.ordered(orphans, by: \.retryKey), as: .sweep, on: session, backoff: &backoff)
         let handled = removed.union(backoff.waiting(at: started))
-        return orphans.allSatisfy { handled.contains($0.account) }
+        guard orphans.allSatisfy({ handled.contains($0.account) }) else { return false }
+        return try correctEnds(to: leases, on: session, names: names)
+    }
+
+    /// A restore of either side can lose a renewal. Returns false if the time was up before the last account.
+    private func correctEnds(
+        to leases: Claviger_V1_ListDatabaseAccountsResponse, on session: any DatabaseSession, names: AccountNames
+    ) throws(DatabaseError) -> Bool {
+        let ends = try session.ends(ofAccountsWithPrefix: names.prefix)
+        let deadline = ContinuousClock.now + timeForList
+        for (account, end) in zip(leases.activeAccounts, leases.activeUntil) where ends[account, default: end] != end {
+            do throws(DatabaseError) {
+                guard try session.renew(account, validUntil: end) else { continue }
+                monitor.noteSuccess(of: .renew, account: account)
+            } catch {
+                guard error.kind != .disconnected else { throw error }
+                monitor.noteFailure(of: .renew, account: account, error)
+                // An account can block its own renewal, and must not keep the sweep from ever ending.
+                if ContinuousClock.now >= deadline { return true }
+            }
+            if ContinuousClock.now >= deadline { return false }
+        }
+        return true
     }
 
     private func confirm(_ results: [Claviger_V1_DatabaseWorkResult], missingAccounts: [String]) async throws {

@@ -23,6 +23,8 @@ package protocol DatabaseSession: AnyObject {
     func createRole(_ name: String) throws(DatabaseError)
 
     func accounts(withPrefix prefix: String) throws(DatabaseError) -> [String]
+    /// When the server itself ends each of these accounts, in milliseconds since 1970. Empty if it ends none.
+    func ends(ofAccountsWithPrefix prefix: String) throws(DatabaseError) -> [String: Int64]
     func create(_ account: NewAccount) throws(DatabaseError)
     /// Returns false if there is no such account. `validUntil` is in milliseconds since 1970.
     func renew(_ account: String, validUntil: Int64) throws(DatabaseError) -> Bool

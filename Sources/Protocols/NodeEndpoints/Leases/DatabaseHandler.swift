@@ -76,7 +76,8 @@ package struct DatabaseHandler: NativeHandler {
         let found = try await service.accounts(of: DatabaseName(parsing: request.name), context: context)
         var reply = Claviger_V1_ListDatabaseAccountsResponse()
         reply.accountPrefix = found.prefix
-        reply.activeAccounts = found.active
+        reply.activeAccounts = found.active.map(\.account)
+        reply.activeUntil = found.active.map(\.expiresAt)
         reply.changingAccounts = found.changing
         return reply
     }

@@ -7,7 +7,7 @@ package import ServiceCore
 package struct DatabaseAccounts: Sendable {
     package let prefix: String
     /// Their creation was confirmed, and their leases run.
-    package let active: [String]
+    package let active: [AccountLease]
     /// They wait for their creation or their removal.
     package let changing: [String]
 }
@@ -86,7 +86,7 @@ extension DatabaseService {
             try table.requireOpen()
             call.record.effect = "\(leases.count) \(leases.count == 1 ? "account" : "accounts") listed"
             return DatabaseAccounts(
-                prefix: database.accountPrefix, active: leases.filter { $0.state == .active }.map(\.account),
+                prefix: database.accountPrefix, active: leases.filter { $0.state == .active },
                 changing: leases.filter { $0.state != .active }.map(\.account))
         }
     }

@@ -46,6 +46,12 @@ extension LeaseService {
             }
             try authorize(rightsPath(of: scope, in: table), in: table, call: &call)
             let leases = try table.leases(prefix: scope.path).filter { scope.contains($0.id) }
+            guard !leases.isEmpty || (try? DatabasePath(parsing: scope.path)) == nil else {
+                throw KMSError(
+                    .invalidRequest,
+                    "\(scope.path) is a database, and leases are named by their roles: revoke MOUNT/creds/ROLE for "
+                        + "each role that `claviger database list` shows")
+            }
             let writer = try LeaseWriter(table, for: call)
             let end = ContinuousClock.now + time
             let running = leases.filter { $0.state != .ended }.map(\.id)

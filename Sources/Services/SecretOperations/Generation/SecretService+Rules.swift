@@ -31,7 +31,7 @@ extension SecretService {
                     throw KMSError(.quotaExceeded, "a tenant has at most \(Self.maximumRules) rules: remove one first")
                 }
                 try transaction.put(rule, tenant: tenant, name: name)
-                transaction.summary = "rule \(name) \(isNew ? "added" : "replaced") with \(rule.words)"
+                transaction.summary = "rule \(name) of \(tenant) \(isNew ? "added" : "replaced") with \(rule.words)"
             }
             return Written(NamedSecretRule(name: name, rule: rule), token: written.token)
         }
@@ -51,7 +51,7 @@ extension SecretService {
                     throw KMSError.noRule(name, of: tenant, in: runtime.name)
                 }
                 try transaction.delete(SecretRule.self, tenant: tenant, name: name)
-                transaction.summary = "rule \(name) removed"
+                transaction.summary = "rule \(name) of \(tenant) removed"
             }
             return written.token
         }
