@@ -103,10 +103,15 @@ package struct Partner: Hashable, Sendable {
         KeyFingerprintText.prefix + Hexadecimal.encode(digest(declaration))
     }
 
+    /// A removal finds the requests for a trust domain by these words.
+    static func beginningOfFacts(trustDomain: String) -> String {
+        "for the trust domain \(trustDomain), with the fingerprint "
+    }
+
     /// What approvers sign besides the name and the digest. The wording is frozen.
     func facts(digest: ([UInt8]) -> [UInt8]) -> [String] {
         func list(_ words: [String]) -> String { words.isEmpty ? "not stated" : words.joined(separator: ", ") }
-        var facts = ["for the trust domain \(trustDomain), with the fingerprint \(fingerprint(digest: digest))"]
+        var facts = [Self.beginningOfFacts(trustDomain: trustDomain) + fingerprint(digest: digest)]
         facts += authorities.map { "authority \($0.key), which expires \(ApprovalGate.date($0.expiresAt))" }
         facts.append("operated under: \(list(operatedUnder))")
         guard let federation else { return facts + ["for callers only"] }

@@ -6,10 +6,15 @@ extension KeyStateMachine {
         for request in table.approvalRequests() where request.summary == summary { table.remove(request) }
     }
 
-    /// Does nothing unless the resource that was deleted is a partner.
-    static func closeRequests<Table: KeyTable>(afterDeleting id: ResourceID, in table: inout Table) {
-        guard id.kind == .partner else { return }
-        for request in table.approvalRequests() where request.partner == id.name { table.remove(request) }
+    /// Does nothing unless the resource that was deleted is a partner. Policies name its trust domain, so a request to
+    /// add that under another name would bring its callers back too.
+    static func closeRequests<Table: KeyTable>(afterDeleting resource: Resource, in table: inout Table) {
+        guard resource.id.kind == .partner else { return }
+        let trustDomain = Partner(body: resource.body)?.trustDomain
+        for request in table.approvalRequests() {
+            let addsItsDomain = trustDomain.map(request.addsPartner(ofTrustDomain:)) ?? false
+            if addsItsDomain || request.partner == resource.id.name { table.remove(request) }
+        }
     }
 
     /// The writes that a recovery has lost may have used any of these approvals, and then ended what it allowed.
@@ -19,6 +24,11 @@ extension KeyStateMachine {
 }
 
 extension ApprovalRequest {
+    fileprivate func addsPartner(ofTrustDomain trustDomain: String) -> Bool {
+        let beginning = "  " + Partner.beginningOfFacts(trustDomain: trustDomain)
+        return partner != nil && text.split(separator: "\n").contains { $0.hasPrefix(beginning) }
+    }
+
     /// The partner that the request would add, renew, or publish a key to. No name in these summaries has a space.
     fileprivate var partner: String? {
         let words = summary.split(separator: " ").map(String.init)

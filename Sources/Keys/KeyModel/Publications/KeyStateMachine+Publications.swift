@@ -66,10 +66,13 @@ extension KeyStateMachine {
         throws(Refusal) -> CommandOutcome
     {
         var key = try key(name, in: &table)
+        let requestsBefore = table.approvalRequests().count
+        closeRequests(toPublish: name, to: partner, in: &table)
         guard let place = key.publications.firstIndex(where: { $0.partner == partner }) else {
+            // A publication that was only requested ends with its requests.
+            if table.approvalRequests().count < requestsBefore { return .accepted }
             throw Refusal(.notPublished, .key(name), .name(partner))
         }
-        closeRequests(toPublish: name, to: partner, in: &table)
         // The partner may follow a later publication that a restore has lost. The revocation must end that one too.
         let serial = nextResourceGeneration(now: now, in: &table)
         key.publications[place].serial = max(key.publications[place].serial, serial)

@@ -68,14 +68,16 @@ extension KeyStateMachine {
             copy = base
             copy.mirror(published, material: pull.material, now: now, in: table.lifecycle())
             subscription.revision = published.revision
-            subscription.isDisabledByOwner = !published.isEnabled || status == .withheld
             if pull.answer.grantsLease { copy.origin?.renewLease(from: pull.sentAt) }
         } else {
             guard let present else { return }
             copy = present
             copy.restrict(to: published, now: now)
-            if !published.isEnabled || status == .withheld { subscription.isDisabledByOwner = true }
+            if isActive { copy.floor = min(published.floor, copy.primary) }
         }
+        // An approved publication lifts a disabling or a floor of a diverged copy too. Nothing else may open its data.
+        let isStopped = !published.isEnabled || status == .withheld
+        if isActive || isStopped { subscription.isDisabledByOwner = isStopped }
         copy.isEnabled = !subscription.isDisabledHere && !subscription.isDisabledByOwner
         try store(copy, following: published, now: now, in: &table)
         let isDestroyedByOwner = published.versions.allSatisfy { $0.state == .destroyed }

@@ -38,7 +38,8 @@ extension KeyStateMachine {
             throw Refusal(.alreadySubscribed, .key(source))
         }
         if earlier?.name != name, let other = subscription(name, in: &table) {
-            throw other.isRemoved ? Refusal(.wipeStillReported, .key(name)) : Refusal(.keyExists, .key(name))
+            if other.isRemoved { throw Refusal(.wipeStillReported, .key(name)) }
+            throw Refusal(.subscribedToOtherKey, .key(name), .key(other.source), .name(other.partner))
         }
         let wiped = earlier.flatMap { copy(of: $0, in: &table) }
         guard table.key(named: name)?.id == wiped?.id else { throw Refusal(.keyExists, .key(name)) }

@@ -94,6 +94,19 @@ package struct Publication: Hashable, Sendable {
         self.publishedBy = KeyExport.shortened(publishedBy)
     }
 
+    /// The word that lists and reports show. `present` is what the partner's name stands for now.
+    package func stateText(site present: PartnerSite?, rule: Placement?) -> String {
+        switch state {
+        case .revoked: return "revoked"
+        case .interrupted: return "interrupted"
+        case .active:
+            guard let present, present.isSamePlacement(as: site) else { return "partner removed" }
+            if hasCopyDiverged { return "diverged" }
+            let obstacle = rule.flatMap { present.obstacle(toKeysOf: $0, partner: partner) }
+            return obstacle == nil ? "active" : "withheld"
+        }
+    }
+
     /// Whether the partner would have renewed its lease by now if it could reach the owner.
     package func isRenewalOverdue(at now: Int64) -> Bool {
         lease != nil && now > leaseRenewedAt + terms.leaseLength / 10 + Milliseconds.minute

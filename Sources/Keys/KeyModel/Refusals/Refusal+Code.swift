@@ -36,7 +36,7 @@ extension Refusal.Reason {
         case .pullOvertaken: .generationConflict
         case .actionNotPublished: .permissionDenied
         case .noSuchSubscription: .keyNotFound
-        case .alreadySubscribed, .wipeStillReported: .alreadyExists
+        case .alreadySubscribed, .subscribedToOtherKey, .wipeStillReported: .alreadyExists
         case .unknownResourceKind: .unsupported
         case .malformedResourceName, .malformedResource, .resourceBodyTooLarge, .resourceEntrySize,
             .resourceChangedTwice:

@@ -433,5 +433,6 @@ extension Refusal {
         case alreadySubscribed = 2573
         case wipeStillReported = 2574
         case tooManySubscriptions = 2575
+        case subscribedToOtherKey = 2576
     }
 }

@@ -138,6 +138,10 @@ enum RefusalWording {
         .noSuchSubscription: "there is no subscription {0}",
         .sourceOutsidePartner:
             "the partner {0} stands for its placement {1}, so only a key of that placement can be subscribed to",
+        .subscribedToOtherKey: """
+        {0} subscribes to {1} of the partner {2}: choose another name, or run `claviger subscription remove {0}` \
+        first, which destroys any copy
+        """,
         .alreadySubscribed: """
         the placement has a subscription to {0} already, and can have only one: use or remove the one that \
         `claviger subscription list` shows to its tenant

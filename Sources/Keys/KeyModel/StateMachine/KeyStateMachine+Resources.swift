@@ -23,7 +23,7 @@ extension KeyStateMachine {
         guard let old else { return }
         if new == nil {
             table.removeResource(old.id)
-            closeRequests(afterDeleting: old.id, in: &table)
+            closeRequests(afterDeleting: old, in: &table)
             noteEndOfSchedule(afterDeleting: old.id, in: &table)
         }
         if let body = old.storedBody, body != new?.storedBody {

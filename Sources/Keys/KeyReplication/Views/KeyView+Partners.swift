@@ -2,6 +2,17 @@ package import KeyModel
 
 /// The partners of the placement, each with the authorities that count.
 extension KeyView {
+    /// Throws `invalidRequest` unless a partner can have this name. For a partner's trust domain, it gives the name.
+    package func check(partnerName name: String) throws(KMSError) {
+        do throws(KMSError) {
+            try Partner.check(name: name)
+        } catch {
+            guard let meant = partner(ofTrustDomain: name) else { throw error }
+            throw KMSError(
+                .invalidRequest, "\(meant.trustDomain) is a trust domain: specify its partner's name, \(meant.name)")
+        }
+    }
+
     /// By name.
     package var partners: [Partner] {
         resources(.all(.partner), limit: .max).compactMap { partner(named: $0.id.name) }

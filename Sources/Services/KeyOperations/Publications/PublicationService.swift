@@ -18,7 +18,7 @@ package struct PublicationService: Sendable {
     ) async throws(KMSError) -> Written<PublicationStatus> {
         try await core.serve(.publishKey, in: context) { call in
             let (runtime, key) = try await core.admitToKey(text, reading: .localForChange, call: &call)
-            try Partner.check(name: partner)
+            try runtime.view.check(partnerName: partner)
             try terms.check()
             if key.isExportable { try key.checkCopyWouldWork(under: terms) }
             let written = try await core.propose(
@@ -33,10 +33,16 @@ package struct PublicationService: Sendable {
     {
         let (runtime, id) = try await core.serve(.revokePublication, in: context) { call in
             let (runtime, key) = try await core.admitToKey(text, reading: .localForChange, call: &call)
-            try Partner.check(name: partner)
+            try runtime.view.check(partnerName: partner)
             _ = try await core.propose(
                 .revoke(key.name, partner: partner), at: runtime, idempotencyKey: idempotencyKey, call: &call)
             return (runtime, key.id)
+        }
+        if let key = runtime.view.key(id)?.key, key.publication(to: partner) == nil {
+            throw KMSError(
+                .invalidKeyState,
+                "the key \(key.name) is not published to the partner \(partner), and the open requests to publish it "
+                    + "are now closed")
         }
         if let key = runtime.view.key(id)?.key, key.isDueAfterRevocation {
             var shorter = context
@@ -55,7 +61,7 @@ package struct PublicationService: Sendable {
     ) async throws(KMSError) -> Written<Int> {
         try await core.serve(.manageEpochs, in: context) { call in
             let runtime = try await core.admitToPlacement(placement, call: &call)
-            try Partner.check(name: partner)
+            try runtime.view.check(partnerName: partner)
             let name = keyText.isEmpty ? nil : try KeyName(parsing: keyText)
             if let name {
                 guard name.placement == runtime.name else {

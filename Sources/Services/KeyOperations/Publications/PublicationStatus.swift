@@ -5,10 +5,8 @@ import KeyReplication
 package struct PublicationStatus: Sendable {
     package let key: Key
     package let publication: Publication
-    /// Whether the placement's rule has ceased to allow the partner.
-    package let isWithheld: Bool
-    /// Whether the partner's name stands for nothing now, or for another placement.
-    private let isPartnerRemoved: Bool
+    /// The word that lists show.
+    package let state: String
     /// In milliseconds since 1970; zero if no holder remembers one.
     package let lastPull: Int64
 
@@ -17,21 +15,7 @@ package struct PublicationStatus: Sendable {
         self.publication = publication
         self.lastPull = lastPull
         let present = view.partner(named: publication.partner)?.site
-        isPartnerRemoved = present?.isSamePlacement(as: publication.site) != true
-        let site = present ?? publication.site
-        let obstacle = view.placement.flatMap { site.obstacle(toKeysOf: $0.placement, partner: publication.partner) }
-        isWithheld = obstacle != nil
-    }
-
-    /// The word that lists show.
-    package var state: String {
-        switch publication.state {
-        case .active where isPartnerRemoved: "partner removed"
-        case .active where publication.hasCopyDiverged: "diverged"
-        case .active: isWithheld ? "withheld" : "active"
-        case .revoked: "revoked"
-        case .interrupted: "interrupted"
-        }
+        state = publication.stateText(site: present, rule: view.placement?.placement)
     }
 
     package var delivered: [KeyVersionNumber] { versions { _, _ in true } }

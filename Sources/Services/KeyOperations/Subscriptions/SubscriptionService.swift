@@ -40,7 +40,7 @@ package struct SubscriptionService: Sendable {
             let runtime = try await core.admit(to: .newKey(name, tags: []), call: &call)
             let source = try KeyName(parsing: sourceText)
             try name.checkAssignable()
-            try Partner.check(name: partner)
+            try runtime.view.check(partnerName: partner)
             try await core.requireFeatureLevel(FeatureLevel.publications, at: runtime, in: context)
             _ = try await core.tenantKeys.ensure(name.tenant, at: runtime, in: context)
             _ = try await core.propose(

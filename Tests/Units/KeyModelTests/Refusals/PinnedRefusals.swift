@@ -416,5 +416,6 @@ enum PinnedRefusals {
         2573 alreadySubscribed(key) alreadyExists
         2574 wipeStillReported(key) alreadyExists
         2575 tooManySubscriptions(count) quotaExceeded
+        2576 subscribedToOtherKey(key,key,name) alreadyExists
         """
 }

@@ -88,7 +88,8 @@ struct CopyTests {
         ]
         #expect(
             try pair.subscriber.apply(commands) == [
-                .nameTakenByResource, .alreadySubscribed, .keyExists, .partnerUnknown, .sourceOutsidePartner,
+                .nameTakenByResource, .alreadySubscribed, .subscribedToOtherKey, .partnerUnknown,
+                .sourceOutsidePartner,
             ])
     }
 

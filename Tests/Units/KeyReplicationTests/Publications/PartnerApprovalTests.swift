@@ -50,6 +50,22 @@ struct PartnerApprovalTests {
         #expect(summaries == ["create partner \"bank-2\""])
     }
 
+    @Test func `the removal of a partner closes the requests for its trust domain under any name`() throws {
+        try approve(put(PartnerFixture.partner("twin", trustDomain: "bank.example")))
+        try approve(put(PartnerFixture.partner("longer", trustDomain: "bank.example.org")))
+        let row = try #require(pair.owner.view.resource(Partner.id(named: "bank")))
+        try pair.owner.accept([.resources([.delete(row.id, expectedGeneration: row.generation)])])
+        #expect(summaries == ["create partner \"bank-2\"", "create partner \"longer\""])
+    }
+
+    @Test func `a revocation closes the requests for a key that was never published`() throws {
+        let revocation = KeyCommand.Body.publication(.revoke(otherKey, partner: "bank"))
+        try pair.owner.accept([revocation])
+        #expect(summaries == ["publish eu/acme/orders to partner bank", "create partner \"bank-2\""])
+        #expect(try pair.owner.refusal(of: revocation) == .notPublished)
+        #expect(try pair.owner.refusal(of: PartnerFixture.publication(of: otherKey)) == .approvalPending)
+    }
+
     @Test func `a recovery closes the requests about all partners, and no others`() throws {
         try approve(.access(.setApprovers(ApproverSet(cluster: pair.owner.view.approvers.cluster, group: 2))))
         try pair.owner.take(.close(RestoreFixture.origin(""), Restoration.Opening()))

@@ -200,6 +200,41 @@ struct PartnerReceiptTests {
         #expect(try !pair.key.publications[0].hasCopyDiverged)
     }
 
+    @Test func `a diverged copy follows an enabling, but only once the key is published again`() throws {
+        let backup = try pair.owner.backup()
+        try pair.rotateWithPartner()
+        pair.owner = try restored(backup, at: pair.owner.time + 1)
+        try pair.owner.accept([.disableKey(source)])
+        try pair.pull()
+        try pair.owner.accept([.enableKey(source)])
+        try pair.pull()
+        #expect(try pair.obstacle(2) == .versionOfDisabledKey)
+        try pair.publish()
+        try pair.pull()
+        #expect(try pair.state == .diverged && pair.obstacle(2) == nil)
+
+        try pair.owner.accept([.disableKey(source)])
+        try pair.pull()
+        #expect(try pair.obstacle(2) == .versionOfDisabledKey)
+        try pair.owner.accept([.enableKey(source)])
+        try pair.pull()
+        #expect(try pair.obstacle(2) == nil)
+    }
+
+    @Test func `a diverged copy follows a floor that is lowered again`() throws {
+        try pair.rotateWithPartner()
+        try pair.owner.accept([.lifecycle(.setFloor(source, KeyVersionNumber(2)))])
+        let backup = try pair.owner.backup()
+        try pair.rotateWithPartner()
+        pair.owner = try restored(backup, at: pair.owner.time + 1)
+        try pair.publish()
+        try pair.pull()
+        #expect(try pair.state == .diverged && pair.copy.floor == KeyVersionNumber(2))
+        try pair.publish(.lifecycle(.setFloor(source, .first)))
+        try pair.pull()
+        #expect(try pair.copy.floor == .first)
+    }
+
     @Test func `the revocation of an earlier publication, restored from a backup, wipes nothing`() throws {
         try pair.owner.accept([.publication(.revoke(source, partner: "bank"))])
         let backup = try pair.owner.backup()
