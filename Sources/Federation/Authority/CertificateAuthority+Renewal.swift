@@ -55,7 +55,7 @@ extension CertificateAuthority {
     ) throws(LocatedError) -> Certificate {
         let summary = CertificateSummary(former)
         guard let identity = summary.identity, !summary.isAuthority, !identity.isSigner else {
-            throw LocatedError("", "the certificate belongs to neither a node nor a caller")
+            throw LocatedError("", "the certificate belongs to neither a node nor a caller" + summary.remarkOnURIs)
         }
         guard let issuer = bundle.issuer(of: former) else {
             throw LocatedError(

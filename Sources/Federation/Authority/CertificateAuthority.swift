@@ -38,7 +38,10 @@ package struct CertificateAuthority: Sendable, CustomStringConvertible {
         throws(LocatedError) -> CertificateAuthority
     {
         guard SPIFFEID.isTrustDomain(trustDomain) else {
-            throw LocatedError("", "'\(trustDomain)' is not a valid trust domain: use only a-z, 0-9, '.', '-' and '_'")
+            throw LocatedError(
+                "",
+                "'\(trustDomain)' is not a valid trust domain: use only a-z, 0-9, '.', '-' and '_'"
+                    + SPIFFEID.advice(onTrustDomain: trustDomain))
         }
         let key = P256.Signing.PrivateKey()
         let publicKey = Certificate.PublicKey(key.publicKey)

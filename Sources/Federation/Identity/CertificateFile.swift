@@ -47,6 +47,13 @@ package enum CertificateFile {
         try all(try TextFile.read(path, limit: limit, droppingMark: true), path: path)
     }
 
+    /// As `read`, and the file may also be one certificate in DER.
+    package static func summaries(inPEMOrDER path: String) throws(LocatedError) -> [CertificateSummary] {
+        let bytes = try TextFile.bytes(of: path, limit: limit)
+        if let certificate = try? Certificate(derEncoded: bytes) { return [CertificateSummary(certificate)] }
+        return try all(try TextFile.decode(bytes, source: path), path: path).map { CertificateSummary($0) }
+    }
+
     /// The text of a file with these certificates, if it could be read again.
     package static func pem(_ certificates: [Certificate]) throws(LocatedError) -> String {
         guard let text = try? certificates.map({ try $0.serializeAsPEM().pemString + "\n" }).joined(),

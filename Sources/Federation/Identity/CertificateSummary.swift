@@ -8,6 +8,8 @@ package struct CertificateSummary: Sendable, Equatable {
     /// The one SPIFFE ID; `nil` if there is no URI name, or several. Names of other kinds may stand beside it
     /// (X509-SVID standard, section 2).
     package let identity: SPIFFEID?
+    /// All URI names, whether they are SPIFFE IDs or not.
+    private let uris: [String]
     package let hostNames: HostNames
     package let notBefore: Date
     package let notAfter: Date
@@ -33,7 +35,30 @@ package struct CertificateSummary: Sendable, Equatable {
         let names = certificate.alternativeNames
         hostNames = HostNames(among: names)
         let uris = names.compactMap { if case .uniformResourceIdentifier(let uri) = $0 { uri } else { nil } }
+        self.uris = uris
         identity = uris.count == 1 ? try? SPIFFEID(uris[0]) : nil
+    }
+
+    /// The one SPIFFE ID. Throws the rule that the certificate's names break; `path` names it in errors.
+    package func requireIdentity(path: String) throws(LocatedError) -> SPIFFEID {
+        if let identity { return identity }
+        let cause = uris.isEmpty ? ": it has no URI name, such as spiffe://keys.example/workload/till" : remarkOnURIs
+        throw LocatedError(path, "the certificate has no SPIFFE ID" + cause)
+    }
+
+    /// Ends a message with the reason why the URI names give no `identity`. Empty if they do, or if there are none.
+    package var remarkOnURIs: String {
+        guard let first = uris.first else { return "" }
+        guard uris.count == 1 else {
+            let shown = uris.prefix(4).map { "'\($0.prefix(256))'" }.joined(separator: ", ")
+            return ": a SPIFFE ID counts only as the one URI name, and there are \(uris.count): \(shown)"
+        }
+        do throws(LocatedError) {
+            _ = try SPIFFEID(first)
+            return ""
+        } catch {
+            return ": \(error.problem)"
+        }
     }
 
     /// Why the certificate cannot be used at a time; nil within its term.

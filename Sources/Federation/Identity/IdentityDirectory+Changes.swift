@@ -44,7 +44,8 @@ extension IdentityDirectory {
         try DirectoryMutex.hold(path) { () throws(LocatedError) in
             let summary = CertificateSummary(leaf)
             guard let identity = summary.identity, !summary.isAuthority else {
-                throw LocatedError(source, "the first certificate belongs to neither a node nor a caller")
+                throw LocatedError(
+                    source, "the first certificate belongs to neither a node nor a caller" + summary.remarkOnURIs)
             }
             if let present = try? self.summary().identity, present != identity {
                 throw LocatedError(

@@ -62,7 +62,8 @@ package struct IdentityMaterial: Sendable, CustomStringConvertible, CustomReflec
         guard summary.identity == expected else {
             throw LocatedError(
                 directory.certificatePath,
-                "the certificate is for \(summary.identity?.uri ?? "nobody"), not for \(expected.uri)")
+                "the certificate is for \(summary.identity?.uri ?? "nobody"), not for \(expected.uri)"
+                    + summary.remarkOnURIs)
         }
         if let problem = summary.problem(at: now) { throw LocatedError(directory.certificatePath, problem) }
         let path = CertificatePath(

@@ -29,12 +29,14 @@ extension TrustBundle {
             guard !own.contains(key: anchor.key), own.issuer(of: anchor.certificate) == nil else {
                 throw LocatedError(
                     "",
-                    "the authority \(anchor) is in this node's ca.pem, or was issued by one there, so it can issue any "
-                        + "identity of this federation: a partner requires authorities of its own")
+                    "the authority \(anchor.key) is in this node's ca.pem, or was issued by one there, so it can issue "
+                        + "any identity of this federation: a partner requires authorities of its own")
             }
         }
-        if let other = foreignAuthorities(to: trustDomain).first {
-            throw LocatedError("", "the authority \(other) does not belong to the trust domain \(trustDomain)")
+        for anchor in anchors {
+            guard let other = anchor.namedDomains.first(where: { $0 != trustDomain }) else { continue }
+            throw LocatedError(
+                "", "the authority \(anchor.key) of \(other) does not belong to the trust domain \(trustDomain)")
         }
         if let end = anchors.map(\.ends).max(), end <= now {
             throw LocatedError("", "the last of the authorities expired on \(end.timestampText): ask for current ones")

@@ -60,6 +60,7 @@ extension PartnerFacts {
             if hasPrimary, publication.endedAt ?? 0 < now - Self.patience { conditions.append(.notRotated) }
         case .interrupted: conditions.append(.interrupted)
         case .active where !isAllowed: conditions.append(.withheld)
+        case .active where publication.hasCopyDiverged: conditions.append(.diverged)
         case .active:
             if let lease = publication.lease {
                 grantedLeases.append(Lease(end: lease.date, length: publication.terms.leaseLength))

@@ -50,9 +50,7 @@ package struct SignerClient: Sendable {
         let leaf = try material.leaf()
         let trusted = try material.bundle()
         let summary = CertificateSummary(leaf)
-        guard let identity = summary.identity else {
-            throw LocatedError(directory.certificatePath, "the certificate has no SPIFFE ID")
-        }
+        let identity = try summary.requireIdentity(path: directory.certificatePath)
         if let problem = summary.problem() {
             throw LocatedError(directory.certificatePath, "\(problem); a signer renews only valid certificates")
         }

@@ -101,7 +101,9 @@ package struct ClusterSetup: Sendable {
             throw SetupError("'\(settings.machine)' is not a machine's name: use --machine with a-z, 0-9, '-' and '.'")
         }
         guard SPIFFEID.isTrustDomain(settings.trustDomain) else {
-            throw SetupError("--trust-domain: '\(settings.trustDomain)' may contain only a-z, 0-9, '.', '-' and '_'")
+            throw SetupError(
+                "--trust-domain: '\(settings.trustDomain)' may contain only a-z, 0-9, '.', '-' and '_'"
+                    + SPIFFEID.advice(onTrustDomain: settings.trustDomain))
         }
         if let region = settings.regions.first(where: { !NameRules.isName($0) }) {
             throw SetupError("--region: '\(region)' is not a region's name")

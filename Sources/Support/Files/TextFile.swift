@@ -80,6 +80,13 @@ package enum TextFile {
 
     /// Names the first line that is wrong: a legacy code page differs only where a letter is not English.
     private static func notUTF8(_ bytes: [UInt8], _ source: String) -> LocatedError {
+        // These bytes begin a long sequence in ASN.1, and no text.
+        if bytes.starts(with: [0x30, 0x81]) || bytes.starts(with: [0x30, 0x82]) {
+            return LocatedError(
+                source,
+                "is not UTF-8 text, and looks like DER or PKCS #12; convert each certificate or key to PEM with openssl"
+            )
+        }
         if bytes.contains(0) {
             return LocatedError(
                 source, "is not UTF-8 text, and may be UTF-16 without a byte-order mark; save it as UTF-8")

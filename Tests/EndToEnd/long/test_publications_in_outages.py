@@ -128,7 +128,12 @@ def test_a_restore_of_the_owner_interrupts_its_publications_and_other_material_h
     site.await_publication("forked", lambda row: row["state"] == "diverged")
     assert site.publication("same")["state"] == "active"
     again = f"subscription create {site.copy('forked')} --partner shop --from {site.key('forked')}"
-    assert "Remove the subscription first" in refusal(site.bank, again)
+    assert re.search("Re-encrypt their data .* Only then remove the subscription", refusal(site.bank, again))
+    assert "must re-encrypt its data" in site.owner("publication list eu").text
+    wait_for("the doctor warns", lambda: "has other versions of 1 key" in shop.claviger("doctor", check=False).text)
+    reported = {row["key"]: row["state"] for row in shop.json("report", "residency", "eu")["publications"]}
+    assert reported == {site.key("forked"): "diverged", site.key("same"): "active"}
+    assert "has diverged, and takes no new version" in site.owner(f"key rotate {site.key('forked')}").stderr
     assert site.subscriber(f"decrypt {site.copy('forked')}", stdin=lost_version).stdout == SECRET
     assert "versions differ from the owner's" in refusal(site.bank, f"encrypt {site.copy('forked')}", stdin=SECRET)
 
@@ -155,5 +160,12 @@ def test_a_redo_keeps_a_removed_copy_away_and_the_removal_of_a_partner_names_wha
 
     assert "the copies of 1 key from shop stop" in bank.claviger("partner", "remove", "dr", "shop").stderr
     wait_for("the doctor warns", lambda: "partner shop: was removed" in bank.claviger("doctor", check=False).text)
-    assert "bank may still have 2 keys" in shop.claviger("partner", "remove", "eu", "bank").stderr
+    warnings = shop.claviger("partner", "remove", "eu", "bank").stderr
+    assert "bank may still have 2 keys" in warnings and "can pull 2 keys without a new approval" in warnings
     assert site.publication("disabled")["state"] == "partner removed"
+    added = site.approved(f"partner add eu bank {own_partners.bank_file} --operated-under EU")
+    assert "earlier publications let bank pull 2 keys again" in added.stderr
+    again = f"subscription create {site.copy('disabled')} --partner shop --from {site.key('disabled')}"
+    bank.claviger("partner", "add", "dr", "shop", str(own_partners.shop_file), "--operated-under", "EU")
+    shop.claviger("partner", "remove", "eu", "bank")
+    wait_for("a live copy warns of its pulls", lambda: "WARNING" in bank.claviger(*again.split()).stderr)

@@ -186,6 +186,17 @@ def test_a_subscription_waits_for_its_publication_and_both_sides_keep_records(si
         assert [probe(federation, node, "/livez")[0] for node in nodes] == [200] * len(nodes)
 
 
+def test_a_revocation_closes_and_names_the_requests_to_publish_the_key(site):
+    site.create("asked")
+    publish = f"publication create {site.key('asked')} --partner bank --action decrypt --lease 1h"
+    revoke = f"publication revoke {site.key('asked')} --partner bank"
+    site.approve(publish)
+    assert "requests to publish it are now closed" in refusal(site.shop, revoke)
+    site.approved(publish)
+    site.approve(f"{publish} --action encrypt")
+    assert f"is closed: publish {site.key('asked')} to partner bank" in site.owner(revoke).stderr
+
+
 def total(exposition: str, name: str, label: str = "") -> float:
     lines = [line for line in exposition.splitlines() if line.startswith(name + "{") and label in line]
     return sum(float(line.rpartition(" ")[2]) for line in lines)

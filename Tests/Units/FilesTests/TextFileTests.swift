@@ -33,6 +33,10 @@ struct TextFileTests {
             "t: begins like UTF-16 text, but is not valid UTF-16; save it as UTF-8"
         ),
         (Array("a: 1\nb: k".utf8) + [0xE4] + Array("se".utf8), "t: line 2: is not UTF-8 text; save the file as UTF-8"),
+        (
+            [0x30, 0x82, 0x01, 0x00],
+            "t: is not UTF-8 text, and looks like DER or PKCS #12; convert each certificate or key to PEM with openssl"
+        ),
         ([0x61, 0, 0xE4, 0], "t: is not UTF-8 text, and may be UTF-16 without a byte-order mark; save it as UTF-8"),
     ]
 

@@ -62,6 +62,11 @@ package struct SPIFFEID: Hashable, Sendable, CustomStringConvertible {
             && text.utf8.allSatisfy { NameRules.isLowercaseOrDigit($0) || Array(".-_".utf8).contains($0) }
     }
 
+    /// Ends the refusal of a trust domain. It is empty unless the text is a URI.
+    package static func advice(onTrustDomain text: String) -> String {
+        text.contains("://") ? "; specify the domain without spiffe:// and without a path" : ""
+    }
+
     private static func isSegment(_ text: String) -> Bool {
         !text.isEmpty && text != "." && text != ".."
             && text.utf8.allSatisfy {

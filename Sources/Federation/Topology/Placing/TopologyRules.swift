@@ -53,7 +53,8 @@ struct TopologyRules {
         guard SPIFFEID.isTrustDomain(topology.trustDomain) else {
             throw error(
                 "trustDomain",
-                "'\(topology.trustDomain)' is not a valid trust domain: use only a-z, 0-9, '.', '-' and '_'")
+                "'\(topology.trustDomain)' is not a valid trust domain: use only a-z, 0-9, '.', '-' and '_'"
+                    + SPIFFEID.advice(onTrustDomain: topology.trustDomain))
         }
         guard !topology.operators.isEmpty else { throw error("operators", "at least one operator is required") }
         for (index, identity) in topology.operators.enumerated() {

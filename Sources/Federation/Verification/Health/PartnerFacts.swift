@@ -18,7 +18,7 @@ package struct PartnerFacts: Sendable {
 
     /// What is the matter with a key that was published to the partner.
     package enum PublicationCondition: Sendable, CaseIterable {
-        case notSubscribed, leaseEnded, interrupted, withheld, rotationWaits, notRotated, wipeAwaited
+        case notSubscribed, leaseEnded, interrupted, withheld, diverged, rotationWaits, notRotated, wipeAwaited
     }
 
     /// What is the matter with a subscription to a key of the partner.
@@ -130,6 +130,12 @@ extension Diagnosis {
             (
                 .warning, "was removed or has declared a forbidden jurisdiction, so it gets nothing more of \(keys)",
                 "correct the partner with 'claviger partner add', or run 'claviger publication revoke'; \(list)"
+            )
+        case .diverged:
+            (
+                .warning, "has other versions of \(keys) than this placement, and gets no further version or lease",
+                "its copy may be the only one of versions that were lost here: have the partner re-encrypt their data "
+                    + "before its lease ends, and then remove its subscription and subscribe again; \(list)"
             )
         case .rotationWaits:
             (

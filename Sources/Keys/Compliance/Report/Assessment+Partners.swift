@@ -43,6 +43,12 @@ extension Assessment {
         return [publication.site, present]
     }
 
+    /// The word that `claviger publication list` shows.
+    private func stateText(of publication: Publication) -> String {
+        let present = source.partners.first { $0.name == publication.partner }?.site
+        return publication.stateText(site: present, rule: state.rule)
+    }
+
     private var publications: Report.Table {
         Report.Table(
             "publications",
@@ -52,7 +58,7 @@ extension Assessment {
             for key in keys {
                 for publication in key.publications {
                     row([
-                        .text(key.name.description), .text(publication.partner), .text("\(publication.state)"),
+                        .text(key.name.description), .text(publication.partner), .text(stateText(of: publication)),
                         .list(publication.terms.actions.map(\.rawValue)),
                         .text(TimeText.period(publication.terms.leaseLength)), .date(publication.lease?.date),
                         .date(publication.publishedAt), .text(publication.publishedBy), .date(publication.endedAt),

@@ -54,6 +54,7 @@ struct GrantCommand: ParsableCommand {
             grant.actions = action.flatMap { $0.split { $0 == "," || $0 == " " }.map(String.init) }
             grant.context = try NamedValue.dictionary(context)
             grant.contextExact = exactContext
+            await target.federation.warnOfUnknownPrincipal(grantee.principal, in: target.key)
             try await target.federation.use { client in
                 let answer = try await client.createGrant(grant, key: target.key)
                 let key = await client.ownName(of: target.key)
@@ -165,6 +166,9 @@ struct LimitCommand: ParsableCommand {
         var burst: UInt32?
 
         func run() async throws {
+            if target.scope != .key, target.scope != .tenant, let principal = target.subject?.text {
+                await target.federation.warnOfUnknownPrincipal(principal, in: target.placement.name.text)
+            }
             let row = try await target.federation.use { try await store(by: $0) }
             let text = "\(target.title(of: row.name)): \(rate) a second, burst \(row.burst)\(row.remark)"
             try target.federation.output.item(row, text: text)

@@ -108,6 +108,9 @@ struct ApprovalCommand: ParsableCommand {
             let name = placement.name.text
             let required = required ?? 0
             let members = try approver.map { ($0.name, try ApproverKey.publicKey(path: $0.value)) }
+            await federation.warnOfOutsiders(
+                among: approver.map(\.name), in: name,
+                consequence: "it cannot list or approve requests itself, but a signature of its key counts")
             _ = try await federation.use { try await $0.setApprovers(placement: name, members, required: required) }
             if !off, required == members.count {
                 Console.complain("warning: every approver is required: if one key is lost, no request can be approved")

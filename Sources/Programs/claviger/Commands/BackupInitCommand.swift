@@ -125,6 +125,7 @@ extension BackupCommand {
             }
             let members = setup.members
             if !members.isEmpty, members != present.custodians || setup.required != Int(present.threshold) {
+                await federation.warnOfOutsiders(amongCustodians: members, in: name)
                 try await change("custodians \(setup.required) of \(members.count)") {
                     _ = try await client.backupSettings(of: name, .setCustodians) {
                         $0.custodians = members

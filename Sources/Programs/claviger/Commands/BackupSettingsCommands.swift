@@ -31,6 +31,7 @@ extension BackupCommand {
                     $0.publicKey = Data(try CustodianKey.publicKey(path: member.value))
                 }
             }
+            await federation.warnOfOutsiders(amongCustodians: members, in: placement.name)
             try await federation.showBackups(of: placement.name, .setCustodians) {
                 $0.custodians = members
                 $0.threshold = required

@@ -84,6 +84,11 @@ struct KMIPCommand: ParsableCommand {
             request.releasable = releasable
             request.jurisdictions = jurisdictions
             request.replace = replace
+            if let principal {
+                await binding.federation.warnOfOutsiders(
+                    among: [principal], in: binding.placement,
+                    consequence: "its authority does not count at a KMIP port, so pin the client's key with --cert")
+            }
             let row = BindingRow(try await send(request))
             let lines = [
                 "\(binding.placement): \(row.name) is bound to tenant \(row.tenant)", row.key.map { "key: \($0)" },

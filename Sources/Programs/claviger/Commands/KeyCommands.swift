@@ -94,6 +94,15 @@ struct KeyCommand: ParsableCommand {
                     "version \(newest.version) is pending, because a holder does not answer. It comes into use "
                         + "automatically when every holder has received it, or is too stale to serve requests")
             }
+            let publications = try? await key.federation.use { try await $0.publications(in: row.name) }
+            let diverged = publications?.first { $0.key == row.name && $0.state == "diverged" && $0.awaited != 0 }
+            if let diverged {
+                return Console.complain(
+                    "version \(newest.version) is pending, because the copy of the partner \(diverged.partner) has "
+                        + "diverged, and takes no new version. It comes into use when that partner has subscribed "
+                        + "anew, or its lease has ended: see `claviger doctor`, or repeat this command with "
+                        + "--without-partners")
+            }
             Console.complain(
                 "version \(newest.version) is pending, because a partner has not confirmed it. It comes into use "
                     + "automatically when the partner has it, or its lease has ended: see `claviger publication list "

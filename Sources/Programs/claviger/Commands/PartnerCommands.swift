@@ -80,6 +80,12 @@ struct PartnerCommand: ParsableCommand {
 
         func validate() throws {
             guard fingerprint != "" else { throw ValidationError("--fingerprint is empty") }
+            if let fingerprint {
+                let digits = fingerprint.lowercased().trimmingPrefix("sha256:")
+                guard digits.count == 64, digits.allSatisfy(\.isHexDigit) else {
+                    throw ValidationError("--fingerprint has the form sha256: and 64 of 0-9 and a-f: copy it again")
+                }
+            }
             guard trustDomain != "" else { throw ValidationError("--trust-domain is empty") }
             guard let trustDomain, trustDomain.contains("://") else { return }
             let host = trustDomain.lowercased().split(separator: "/").dropFirst().first ?? ""
@@ -109,9 +115,22 @@ struct PartnerCommand: ParsableCommand {
                 ["\(partner.placement): \(row.name) \(reply.changed ? "is" : "was already") a partner"]
                 + ["trust domain: \(row.trustDomain)", "fingerprint: \(row.fingerprint)"]
                 + row.authorities.map { "authority: \($0.key), until \($0.expires ?? "-")" }
-                + ["Policies can give use and describeKey to principals in spiffe://\(row.trustDomain)/."]
+                + [
+                    "Policies can give use and describeKey to principals such as spiffe://\(row.trustDomain)/workload/*."
+                ]
             try partner.federation.output.item(row, text: lines.joined(separator: "\n"))
             for warning in warnings { Console.complain("WARNING: \(warning)") }
+            if former == nil, reply.changed { await warnOfEarlierPublications() }
+        }
+
+        /// Publications outlast the removal of their partner.
+        private func warnOfEarlierPublications() async {
+            let all = try? await partner.federation.use { try await $0.publications(in: partner.placement) }
+            let resumed = (all ?? []).count { $0.partner == partner.name && $0.state == "active" }
+            guard resumed > 0 else { return }
+            Console.complain(
+                "WARNING: earlier publications let \(partner.name) pull \(resumed.counted("key")) again: see "
+                    + "`claviger publication list \(partner.placement)`")
         }
 
         /// Names the authorities whose callers are refused. They are no error, because a file can have others that
@@ -134,7 +153,9 @@ struct PartnerCommand: ParsableCommand {
         }
 
         private func declaration() throws -> Claviger_V1_PartnerDeclaration {
-            var declaration = try TrustFile(path: file).declaration
+            let content = try TrustFile(path: file)
+            try content.checkTrustDomain(path: file)
+            var declaration = content.declaration
             let named = declaration.trustDomain.unlessEmpty
             if let named, let trustDomain, named != trustDomain {
                 throw LocatedError(file, "the file is for the trust domain \(named), not for \(trustDomain)")
@@ -175,9 +196,11 @@ struct PartnerCommand: ParsableCommand {
         @OptionGroup var partner: Name
 
         func run() async throws {
-            let warnings = try await partner.federation.use(needing: feature) {
-                try await $0.removePartner(partner.name, from: partner.placement)
-                return await self.warnings(by: $0)
+            let warnings = try await partner.federation.use(needing: feature) { client in
+                let requests = await OpenRequests(in: partner.placement, by: client)
+                try await client.removePartner(partner.name, from: partner.placement)
+                await requests.reportClosed(by: client)
+                return await self.warnings(by: client)
             }
             try partner.federation.output.item(
                 ["placement": partner.placement, "removed": partner.name],
@@ -200,6 +223,12 @@ struct PartnerCommand: ParsableCommand {
                 warnings.append(
                     "\(name) may still have \(unwiped.counted("key")), and now learns of no disabling or revocation "
                         + "before its lease ends: see `claviger publication list \(placement)`")
+            }
+            let suspended = publications.count { $0.partner == name && $0.state == "partner removed" }
+            if suspended > 0 {
+                warnings.append(
+                    "if you add \(name) again, it can pull \(suspended.counted("key")) without a new approval: end "
+                        + "each publication with `claviger publication revoke`")
             }
             if copies > 0 {
                 warnings.append(

@@ -192,6 +192,7 @@ struct PolicyPut: ParsableArguments {
             return try await put(document, placement: placement, by: client)
         }
         PolicyRow.warn(of: [policy])
+        FederationOptions.warnOfWildcardsForDomains(in: document)
         await federation.warnOfOtherTrustDomains(in: document, placements: placement.isEmpty ? [] : [placement])
         try federation.output.item(
             PolicyRow(policy),
@@ -292,6 +293,7 @@ struct PrincipalOption: ParsableArguments {
         let answer = try await federation.use {
             try await $0.explainPolicy(key: key, identity: principal, action: action, context: context, tags: tags)
         }
+        await federation.warnOfUnknownPrincipal(principal, in: key)
         if let doubt = answer.doubt(about: action, on: key) { Console.complain("warning: \(doubt)") }
         let lines = [answer.allowed ? "allowed" : "denied"] + answer.reasons.map { "  \($0)" }
         try federation.output.item(

@@ -105,8 +105,11 @@ struct PublicationCommand: ParsableCommand {
         @OptionGroup var target: Target
 
         func run() async throws {
-            let reply = try await target.key.federation.use(needing: feature) {
-                try await $0.revokePublication(of: target.key.name, to: target.partner)
+            let reply = try await target.key.federation.use(needing: feature) { client in
+                let requests = await OpenRequests(in: target.key.name, by: client)
+                let reply = try await client.revokePublication(of: target.key.name, to: target.partner)
+                await requests.reportClosed(by: client)
+                return reply
             }
             let row = PublicationRow(reply.publication)
             let key = KeyRow(reply.key)

@@ -4,6 +4,7 @@ import ClientAPI
 import FoundationEssentials
 import Identity
 import NIOCore
+import ProgramSupport
 import Topology
 
 /// The commands of `claviger ca` that call the nodes.
@@ -127,12 +128,25 @@ struct RevocationOptions: ParsableArguments {
         }
     }
 
+    /// A caller's certificate is followed by its chain. After an authority come others, which may be meant as well.
+    private static func warnOfFurtherKeys(in certificates: [CertificateSummary]) {
+        guard let first = certificates.first, first.isAuthority else { return }
+        let others = Set(certificates.map(\.key)).subtracting([first.key]).sorted()
+        guard !others.isEmpty else { return }
+        Console.complain(
+            "WARNING: --cert selects only the file's first certificate. Repeat the command with --key for each of "
+                + "the others: \(others.joined(separator: ", "))")
+    }
+
     /// Changes the list, and prints what it says now and what that means for the subject's grants.
     func setRevoked(_ isRevoked: Bool, reason: String = "") async throws {
-        let certificate = try cert.map { try CertificateSummary(path: $0) }
+        let certificates = try cert.map { try CertificateFile.summaries(inPEMOrDER: $0) } ?? []
+        let certificate = certificates.first
+        Self.warnOfFurtherKeys(in: certificates)
         let subject = certificate?.key ?? key?.lowercased() ?? uri?.uri ?? ""
         let issuer = (uri ?? certificate?.identity)?.uri
         let words = isRevoked ? ("is revoked", "was already revoked") : ("is no longer revoked", "was not on the list")
+        if let uri { FederationOptions.warnUnlessCaller(uri.uri) }
         try await federation.use { client in
             let isChanged: Bool
             do throws(ClientError) {
@@ -152,6 +166,7 @@ struct RevocationOptions: ParsableArguments {
             try federation.output.item(result, text: lines.joined(separator: "\n"))
             grants?.warn()
             if isRevoked { await federation.warnOfOtherTrustDomains(in: subject) }
+            if isRevoked, key != nil { await federation.warnIfFingerprintOfPartner(subject) }
         }
     }
 }

@@ -18,9 +18,7 @@ extension FailoverClient {
             throw CommandFailure(
                 "\(identity.path): there is no identity with ca.pem, cert.pem and key.pem; see 'claviger ca issue'")
         }
-        guard let own = try identity.summary().identity else {
-            throw CommandFailure("\(identity.certificatePath): the certificate has no SPIFFE ID")
-        }
+        let own = try identity.summary().requireIdentity(path: identity.certificatePath)
         do {
             var configuration = try ClientConfiguration(
                 endpoints: endpoints, identityDirectory: identity.path, preferredRegions: preferredRegions)

@@ -48,7 +48,23 @@ struct FederationOptions: ParsableArguments {
 
     /// Runs the body with a client.
     func use<Result>(_ body: (FailoverClient) async throws -> Result) async throws -> Result {
-        try await client().use(body)
+        do {
+            return try await client().use(body)
+        } catch let error as ClientError {
+            advise(onFailedHandshake: error.message)
+            throw error
+        }
+    }
+
+    /// Adds what only the command knows: the caller's name, and whether it has a partner's file.
+    private func advise(onFailedHandshake message: String) {
+        if trust != nil, message.contains("it refuses the certificate") {
+            guard let own = try? identity().summary().identity else { return }
+            Console.complain("claviger: the caller's certificate is for \(own)")
+        } else if trust == nil, message.contains("its certificate was not issued by an authority in") {
+            Console.complain(
+                "claviger: to call a partner, specify its file with --trust, and keep its authority out of ca.pem")
+        }
     }
 
     /// Runs the body with a client for a `FederationChange`.
@@ -133,7 +149,7 @@ enum EnvironmentVariable: String, CaseIterable {
         case .endpoint: "--endpoint; separate several with commas"
         case .identity: "--identity"
         case .directory: "--dir, in commands about a federation"
-        case .trust: "--trust"
+        case .trust: "--trust; a command with that option itself ignores CLAVIGER_ENDPOINT"
         }
     }
 

@@ -68,7 +68,11 @@ package struct PublicationRow: Encodable, Sendable {
     private var notes: String {
         let wipes = [("wipe open", openWipes), ("wipe declared", declaredWipes), ("wipe attested", attestedWipes)]
         var notes = wipes.filter { !$0.1.isEmpty }.map { "\($0.0): \($0.1.rangeText)" }
-        if let awaitedVersion { notes.append("version \(awaitedVersion) waits for the partner") }
+        let hasDiverged = state == "diverged"
+        if hasDiverged { notes.append("the partner must re-encrypt its data, and then subscribe anew") }
+        if let awaitedVersion {
+            notes.append("version \(awaitedVersion) waits for \(hasDiverged ? "the end of the lease" : "the partner")")
+        }
         if needsRotation { notes.append("the partner has the version that encrypts") }
         return notes.joined(separator: "; ")
     }

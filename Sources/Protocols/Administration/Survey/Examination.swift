@@ -79,9 +79,7 @@ package struct Examination {
         let now = Diagnosis.now
         do throws(LocatedError) {
             let material = try IdentityMaterial(reading: identity)
-            guard let name = try identity.summary().identity else {
-                throw LocatedError(identity.certificatePath, "the certificate has no SPIFFE ID")
-            }
+            let name = try identity.summary().requireIdentity(path: identity.certificatePath)
             let end = try material.check(expecting: name).notAfter.milliseconds
             diagnosis.examine(certificateEnd: end, of: "own identity", now: now)
             let authorities =

@@ -9,7 +9,9 @@ extension ClientConfiguration {
     package mutating func trust(file path: String) throws(TransportError) {
         let declaration: Claviger_V1_PartnerDeclaration
         do {
-            declaration = try TrustFile(path: path).declaration
+            let file = try TrustFile(path: path)
+            try file.checkTrustDomain(path: path)
+            declaration = file.declaration
         } catch {
             throw TransportError("\(error)")
         }

@@ -1,5 +1,5 @@
 import FoundationEssentials
-import NIOCore
+package import NIOCore
 
 /// The methods of the service for the partners of a placement.
 package enum PartnerMethod: String, CaseIterable, Sendable {
@@ -33,11 +33,13 @@ extension FailoverClient {
     }
 
     /// The partners of a placement, by name.
-    package func partners(in placement: String) async throws(ClientError) -> [Claviger_V1_Partner] {
+    package func partners(in placement: String, timeout: TimeAmount? = nil) async throws(ClientError)
+        -> [Claviger_V1_Partner]
+    {
         var request = Claviger_V1_ListPartnersRequest()
         request.placement = placement
         let reply: Claviger_V1_ListPartnersResponse = try await send(
-            PartnerMethod.list.path, request, route: route(toScope: placement), mayHedge: true, timeout: nil)
+            PartnerMethod.list.path, request, route: route(toScope: placement), mayHedge: true, timeout: timeout)
         return reply.partners
     }
 

@@ -33,6 +33,7 @@ package struct TrustFile: Hashable, Sendable {
     package init(text: String, path: String) throws(LocatedError) {
         guard text.first(where: { !$0.isWhitespace }) == "{" else {
             guard text.contains("-----BEGIN") else { throw Self.unknownFormat(path) }
+            try Self.checkKinds(inPEM: text, path: path)
             do {
                 self.init(bundle: try AuthorityCertificates.all(inPEM: text))
             } catch {
@@ -62,6 +63,24 @@ package struct TrustFile: Hashable, Sendable {
         declaration.authorities = authorities.map { Data($0) }
     }
 
+    /// Throws if the file names a trust domain that no SPIFFE ID can have, or if a bundle names several.
+    package func checkTrustDomain(path: String) throws(LocatedError) {
+        let domain = declaration.trustDomain
+        let named = Set(declaration.authorities.compactMap { AuthorityCertificates.trustDomain(of: Array($0)) })
+        guard !domain.isEmpty || named.count <= 1 else {
+            let shown = named.sorted().prefix(16).map { String($0.prefix(255)) }.joined(separator: ", ")
+            throw LocatedError(
+                path, "the authorities belong to several trust domains (\(shown)): make one file for each partner")
+        }
+        let allowed = Set("abcdefghijklmnopqrstuvwxyz0123456789.-_".utf8)
+        guard domain.utf8.count > 255 || !domain.utf8.allSatisfy(allowed.contains) else { return }
+        let source = declaration.hasFederation ? "the field trustDomain" : "the URI of an authority"
+        throw LocatedError(
+            path,
+            "\(source) names '\(domain.prefix(255))', but a trust domain has 1 to 255 characters of a-z, 0-9, '.', '-' "
+                + "and '_', as in bank.example: ask the partner for a correct file")
+    }
+
     /// The file of `claviger partner describe`, with one member on each line.
     package var text: String {
         func list(_ texts: [String]) -> JSON { .array(texts.map(JSON.string)) }
@@ -84,6 +103,18 @@ package struct TrustFile: Hashable, Sendable {
     private static func unknownFormat(_ path: String) -> LocatedError {
         LocatedError(
             path, "this is neither the output of 'claviger partner describe', nor a bundle in PEM or in SPIFFE's JSON")
+    }
+
+    /// A parser skips the parts that are no certificates, so these are looked for first.
+    private static func checkKinds(inPEM text: String, path: String) throws(LocatedError) {
+        if text.contains("PRIVATE KEY-----") {
+            throw LocatedError(
+                path,
+                "the file contains a private key: ask the partner for its certificates alone, and tell it to replace "
+                    + "that key if it has left its hands")
+        }
+        guard text.contains("-----BEGIN PKCS7-----") else { return }
+        throw LocatedError(path, "this is a PKCS #7 file: convert it with 'openssl pkcs7 -print_certs -in FILE'")
     }
 
     private static func declaration(in root: Value) throws(LocatedError) -> Claviger_V1_PartnerDeclaration {

@@ -60,7 +60,8 @@ package struct PartnerService: Sendable {
         try await core.serve(.putPolicy, in: context) { call in
             let runtime = try await core.admitToPlacement(placement, call: &call)
             let asked = try partner(name, declaration, operatedUnder: operatedUnder, issuer: context.principal)
-            guard fingerprint.isEmpty || fingerprint == asked.fingerprint else {
+            let expected = fingerprint.lowercased()
+            guard expected.isEmpty || [expected, "sha256:" + expected].contains(asked.fingerprint) else {
                 throw KMSError(
                     .invalidRequest,
                     "the partner's file has the fingerprint \(asked.fingerprint), and not the expected one: get the "
@@ -94,7 +95,7 @@ package struct PartnerService: Sendable {
     ) async throws(KMSError) -> ConsistencyToken {
         try await core.serve(.putPolicy, in: context) { call in
             let runtime = try await core.admitToPlacement(placement, call: &call)
-            try Partner.check(name: name)
+            try runtime.view.check(partnerName: name)
             return try await ResourceTable(of: runtime, at: core).write(
                 request: "remove partner\0\(name)", idempotencyKey: idempotencyKey, call: &call
             ) { transaction, _ in
@@ -128,6 +129,12 @@ package struct PartnerService: Sendable {
     private func partner(_ name: String, _ declaration: Declaration, operatedUnder: [String], issuer: String)
         throws(KMSError) -> Partner
     {
+        guard declaration.trustDomain != trustDomain || declaration.federation?.clusterID != core.clusterID else {
+            throw KMSError(
+                .invalidRequest,
+                "this is the federation's own file, with its trust domain \(trustDomain) and its ID: use the file that "
+                    + "the partner has made, in a federation with another trustDomain and cluster name")
+        }
         guard declaration.trustDomain != trustDomain else {
             throw KMSError(
                 .invalidRequest,

@@ -42,8 +42,11 @@ extension PolicyService {
             let decision = decideCall(request, at: owner.runtime, by: policies, notes: &notes)
             // The verdict stands, because an authority in ca.pem can issue a name of any trust domain.
             if decision.isAllowed, partner == nil, domain != Partner.trustDomain(of: context.principal) {
+                let meant = owner.runtime?.view.partner(named: domain)
+                let finding = meant.map { "the partner \($0.name) has the trust domain \($0.trustDomain)" }
                 notes.append(
-                    "\(domain) is no partner here: the caller is refused unless an authority in ca.pem issued it")
+                    (finding ?? "\(domain) is no partner here")
+                        + ": the caller is refused unless an authority in ca.pem issued it")
             }
             if isResolved, action == .tagKey, decision.isAllowed {
                 var onName = request

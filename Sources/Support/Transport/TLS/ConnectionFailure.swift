@@ -150,7 +150,9 @@ extension ConnectionFailure.Cause: CustomStringConvertible {
         case TLSAlert.certificateExpired:
             "out of date by its clock, though valid here until \(CertificateTerm.text(term.ends)): one clock is wrong"
         case TLSAlert.unsupportedCertificate: "it is not made for this use, see its extended key usage"
-        case TLSAlert.certificateUnknown: "no authority that it trusts for this name vouches for it now"
+        case TLSAlert.certificateUnknown:
+            "no authority that it trusts for this name vouches for it now, or its SPIFFE ID has no path, or its "
+                + "extended key usage lacks clientAuth"
         case TLSAlert.certificateRevoked: "it is revoked"
         default: "TLS alert \(alert)"
         }
