@@ -115,9 +115,7 @@ struct PartnerCommand: ParsableCommand {
                 ["\(partner.placement): \(row.name) \(reply.changed ? "is" : "was already") a partner"]
                 + ["trust domain: \(row.trustDomain)", "fingerprint: \(row.fingerprint)"]
                 + row.authorities.map { "authority: \($0.key), until \($0.expires ?? "-")" }
-                + [
-                    "Policies can give use and describeKey to principals such as spiffe://\(row.trustDomain)/workload/*."
-                ]
+                + ["Policies can give use and describeKey to names such as spiffe://\(row.trustDomain)/workload/*."]
             try partner.federation.output.item(row, text: lines.joined(separator: "\n"))
             for warning in warnings { Console.complain("WARNING: \(warning)") }
             if former == nil, reply.changed { await warnOfEarlierPublications() }
