@@ -50,6 +50,7 @@ struct PartnershipHistory {
     /// The latest entries of these kinds in the owner's log.
     var lastVote: Entry?
     var lastRecovery: Entry?
+    var lastRemoval: Entry?
     var lastRevocations: [KeyName: Entry] = [:]
     /// Whether the owner's row of the partner names a law that the placement forbids; nil where that is not known.
     var isPartnerForbidden: Bool? = false

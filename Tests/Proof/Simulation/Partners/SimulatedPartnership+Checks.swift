@@ -25,7 +25,9 @@ extension SimulatedPartnership {
     }
 
     private func follow(_ body: KeyCommand.Body, leaving key: Key?) {
-        if case .resources(let changes) = body, case .put(let row, _) = changes.first {
+        if case .resources(let changes) = body, case .put(let row, _) = changes.first,
+            row.id == Partner.id(named: subscriber.name)
+        {
             history.isPartnerForbidden = Partner(body: row.body)?.operatedUnder.contains(Self.forbiddenLaw)
         }
         if case .backup = body { history.isPartnerForbidden = nil }
@@ -89,6 +91,7 @@ extension SimulatedPartnership {
             history.forgotten = history.departed.filter { !covered.contains($0.key) }
             if !covered.isEmpty { note(.publicationInterrupted) }
         }
+        checkRequests(in: view)
         for key in keys { checkReceipts(of: key, in: view) }
         for node in subscriber.federation.nodes where subscriber.federation.isFresh(subscriber.group, at: node) {
             guard node.condition == .running, subscriber.isTrusted(node), let own = node.view(of: subscriber.group),
@@ -222,6 +225,11 @@ extension SimulatedPartnership {
     private func lag(of subscription: Subscription, with copy: Key?, behind key: Key) -> String? {
         guard let publication = key.publication(to: subscriber.name), subscription.key ?? key.id == key.id else {
             return nil
+        }
+        if subscription.hasDiverged, subscription.ownerStatus == .published, publication.state == .active,
+            subscription.wipe == nil, copy?.isEnabled != (key.isEnabled && !subscription.isDisabledHere)
+        {
+            return "has diverged, and is not enabled as its owner is"
         }
         // A disaster may have cost either side the newer subscription, publication or versions.
         let mayBeStuck = subscription.hasDiverged || [.superseded, .revoked].contains(subscription.ownerStatus)

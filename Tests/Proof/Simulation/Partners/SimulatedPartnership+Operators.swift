@@ -45,6 +45,7 @@ extension SimulatedPartnership {
         }
         if waiting == nil, let rejection = rejectionForRoom(in: view) { return rejection }
         if let revocation = revocationAfterApproval(in: view) { return revocation }
+        if let removal = removalAfterRequest(in: view) { return removal }
         let isAllowed = view.partner(named: subscriber.name)?.operatedUnder.contains(Self.forbiddenLaw) == false
         let living = sharedKeys(in: view).filter { !$0.versions.allSatisfy(\.state.isEnding) }
         let unpublished = living.first { $0.publication(to: subscriber.name)?.state != .active }

@@ -154,7 +154,7 @@ package enum RareEvent: Int, Hashable, Sendable, CaseIterable {
     case copyOutOfLease, copyRevoked, copyResubscribed, wipeAcknowledged, partnerReceiptCompleted
     case publicationInterrupted, subscriptionDiverged, partnerWipeAttested
     case deliveryNotRecorded, receiptOpenAfterLease, copyWipedBySilence
-    case approvedRequestRevoked, restoreUndidWipe
+    case approvedRequestRevoked, firstRequestRevoked, partnerRemovedUnderRequest, restoreUndidWipe
     case historyOrdered, historyUnknown
 
     package var name: String {

@@ -18,7 +18,10 @@ struct PartnershipTests {
         (changes(.restores), [.publicationInterrupted, .partnerWipeAttested]),
         // Operators publish again only if the faults outlast the restore.
         (changes(.restores, trouble: 20_000), [.keyWithheld, .subscriptionDiverged]),
-        (changes(.loss, trouble: 20_000), [.approvedRequestRevoked]),
+        (
+            changes(.loss, trouble: 20_000),
+            [.approvedRequestRevoked, .firstRequestRevoked, .partnerRemovedUnderRequest]
+        ),
         (changes([.recoveries, .returningDisks]), [.publicationInterrupted]),
     ]
     static let events = kinds.flatMap(\.events) + [RareEvent.restoreUndidWipe]
