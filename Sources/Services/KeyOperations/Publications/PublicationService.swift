@@ -39,10 +39,9 @@ package struct PublicationService: Sendable {
             return (runtime, key.id)
         }
         if let key = runtime.view.key(id)?.key, key.publication(to: partner) == nil {
-            throw KMSError(
-                .invalidKeyState,
-                "the key \(key.name) is not published to the partner \(partner), and the open requests to publish it "
-                    + "are now closed")
+            var error = KMSError(Refusal(.notPublished, .key(key.name), .name(partner)))
+            error.message += ". The open requests to publish it are now closed"
+            throw error
         }
         if let key = runtime.view.key(id)?.key, key.isDueAfterRevocation {
             var shorter = context

@@ -1,5 +1,6 @@
 import KeyModel
 import KeyReplication
+import Raft
 
 /// I71: no approval from before a revocation or a recovery publishes a key, and none from before a removal adds the
 /// partner again.
