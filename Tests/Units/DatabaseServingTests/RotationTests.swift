@@ -206,6 +206,13 @@ import Testing
         #expect(world.state.accounts["a"] == "first")
     }
 
+    @Test("A forced demand leaves a password that is younger than the demand") func overtakenDemand() async {
+        store(#"{"username":"a","password":"first"}"#, writtenAt: now + 3_600_000)
+        world.state.accounts = ["a": "first", "b": "before"]
+        #expect((try? await worker.rotateNow(rule, isForced: true)) == nil)
+        #expect(world.state.accounts["b"] == "before")
+    }
+
     @Test("A demand draws a new password, and the owner of the pending one can no longer publish it")
     func demandAfterLeak() async throws {
         startWithDueLogin()

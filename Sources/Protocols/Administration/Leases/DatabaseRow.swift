@@ -41,6 +41,7 @@ package struct DatabaseRow: Encodable {
 
     package static let columns: [Column<DatabaseRow>] = [
         Column("database") { $0.name }, Column("engine") { $0.engine }, Column("account prefix") { $0.accountPrefix },
+        Column("server mark") { $0.serverMark },
         Column("roles") { $0.roles.map(\.text).joined(separator: ", ").unlessEmpty ?? "-" },
     ]
 }

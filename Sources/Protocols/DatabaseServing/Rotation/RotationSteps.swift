@@ -8,8 +8,8 @@ struct RotationSteps {
     /// What has led to the look.
     enum Occasion {
         case schedule
-        /// Without `isForced`, a young password stays.
-        case demand(isForced: Bool)
+        /// Without `isForced`, a young password stays. `madeAt` is in milliseconds since 1970.
+        case demand(isForced: Bool, madeAt: Int64)
     }
 
     struct Outcome {
@@ -57,8 +57,8 @@ struct RotationSteps {
         var published = try PublishedLogin(await store.read(rule.secret), of: rule)
         try record.follow(published, of: rule)
         var isWanted = Self.now >= record.dueAt(published, by: rule)
-        if case .demand(let isForced) = occasion {
-            if !isForced { try requireOldPassword(in: published) }
+        if case .demand(let isForced, let madeAt) = occasion {
+            if published.login != nil { try requireOldPassword(isForced: isForced, demandedAt: madeAt) }
             // A demand may follow a leak of the pending password. This version keeps its owner from publishing it.
             if record.pending != nil { published = try await publish(published.bytes, after: published) }
             isWanted = true
@@ -88,9 +88,14 @@ struct RotationSteps {
     }
 
     /// Two operators who answer the same alert would otherwise end the password that all applications have.
-    private func requireOldPassword(in published: PublishedLogin) throws(RotationError) {
+    private func requireOldPassword(isForced: Bool, demandedAt: Int64) throws(RotationError) {
+        guard record.since <= demandedAt else {
+            throw RotationError(
+                "somebody else has rotated \(rule.secret) since this command began; let the applications read the "
+                    + "secret before you repeat it with --force")
+        }
         let age = max(0, Self.now - record.since)
-        guard published.login != nil, age < Self.youth else { return }
+        guard !isForced, age < Self.youth else { return }
         let text = DurationFormat.text(milliseconds: age - age % 1000, inFirstOf: [.minutes, .seconds])
         throw RotationError(
             "the password in \(rule.secret) is only \(text) old, and another rotation ends the one before it; let the "

@@ -68,8 +68,9 @@ package actor RotationWorker {
     /// Replaces the published login now, and returns the new one. Without `isForced`, it refuses if that login is
     /// less than an hour old.
     package func rotateNow(_ rule: RotationRule, isForced: Bool) async throws -> PublishedLogin {
+        let demand = RotationSteps.Occasion.demand(isForced: isForced, madeAt: RotationSteps.now)
         for _ in 0..<Self.mostAttempts {
-            if let outcome = try await look(at: rule, on: .demand(isForced: isForced)) { return outcome.published }
+            if let outcome = try await look(at: rule, on: demand) { return outcome.published }
         }
         throw RotationError("another program keeps rotating \(rule.secret); try again")
     }
