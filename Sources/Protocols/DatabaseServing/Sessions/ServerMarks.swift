@@ -1,6 +1,6 @@
 /// The roles by which programs know a server again. Replicas, dumps and upgrades keep a role, unlike an address.
 struct ServerMarks {
-    private static let prefix = "claviger_server_"
+    private static let prefix = "clv_server_"
     private static let digits = 16
     /// The federation's limit for a registration.
     private static let most = 64
