@@ -33,10 +33,18 @@ package enum HTTPFailure: Error {
 
 /// HTTP/1.1 to one server, over connections that are kept. It follows no redirect: the location names the place.
 package final class HTTPConnections: Sendable {
+    private struct Connection: Sendable {
+        let channel: any Channel
+        /// It knows why the channel has ended, also after the pipeline has removed it.
+        let handler: NIOLoopBound<HTTPExchangeHandler>
+
+        func close() { channel.close(promise: nil) }
+    }
+
     private let endpoint: any HTTPEndpoint & Sendable
     private let tls: NIOSSLContext?
     private let requiresCloseNotify: Bool
-    private let idle = Mutex<[any Channel]>([])
+    private let idle = Mutex<[Connection]>([])
 
     /// - Parameter authorities: a PEM file to trust in place of the system's authorities.
     package convenience init(endpoint: any HTTPEndpoint & Sendable, authorities: String?) throws {
@@ -62,7 +70,7 @@ package final class HTTPConnections: Sendable {
         self.requiresCloseNotify = requiresCloseNotify
     }
 
-    deinit { for channel in idle.withLock({ $0 }) { channel.close(promise: nil) } }
+    deinit { for connection in idle.withLock({ $0 }) { connection.close() } }
 
     /// Sends one request and returns its answer.
     /// - Parameters:
@@ -71,17 +79,18 @@ package final class HTTPConnections: Sendable {
     package func exchange(_ head: HTTPRequestHead, body: [UInt8], limit: Int, patience: TimeAmount = .seconds(30))
         async throws -> HTTPAnswer
     {
-        let kept = idle.withLock { channels in
-            channels.removeAll { !$0.isActive }
-            return channels.popLast()
+        let kept = idle.withLock { connections in
+            connections.removeAll { !$0.channel.isActive }
+            return connections.popLast()
         }
-        let channel = if let kept { kept } else { try await connect() }
+        let connection = if let kept { kept } else { try await connect() }
+        let channel = connection.channel
         do {
             let answer = try await withTaskCancellationHandler {
                 try await channel.eventLoop.flatSubmit {
                     channel.eventLoop.makeCompletedFuture {
-                        try channel.pipeline.syncOperations.handler(type: HTTPExchangeHandler.self)
-                            .send(head, body: body, limit: limit, patience: patience, over: channel)
+                        try connection.handler.value.send(
+                            head, body: body, limit: limit, patience: patience, over: channel)
                     }.flatMap { $0 }
                 }.get()
             } onCancel: {
@@ -90,34 +99,36 @@ package final class HTTPConnections: Sendable {
             }
             // A server may refuse before it has read the whole request, and take the rest for the next one.
             let isReusable = answer.head.isKeepAlive && (answer.head.status.code < 300 || body.isEmpty)
-            if isReusable { idle.withLock { $0.append(channel) } } else { channel.close(promise: nil) }
+            if isReusable { idle.withLock { $0.append(connection) } } else { connection.close() }
             return answer
         } catch {
-            channel.close(promise: nil)
+            connection.close()
             throw error
         }
     }
 
     /// Closes the connections that are kept.
     package func close() {
-        for channel in idle.withLock({ Swift.exchange(&$0, with: []) }) { channel.close(promise: nil) }
+        for connection in idle.withLock({ Swift.exchange(&$0, with: []) }) { connection.close() }
     }
 
     /// Returns at once when the task is cancelled, although NIO cannot cancel the attempt itself.
-    private func connect() async throws -> any Channel {
-        let attempt = startConnecting()
-        let outcome = attempt.eventLoop.makePromise(of: (any Channel).self)
+    private func connect() async throws -> Connection {
+        let loop = MultiThreadedEventLoopGroup.singleton.any()
+        // On another thread, the handshake could fail before the handler is taken from the pipeline.
+        let attempt = loop.flatSubmit { self.startConnecting(on: loop) }
+        let outcome = loop.makePromise(of: Connection.self)
         attempt.cascade(to: outcome)
         return try await withTaskCancellationHandler {
             try await outcome.futureResult.get()
         } onCancel: {
             outcome.fail(CancellationError())
-            attempt.whenSuccess { $0.close(promise: nil) }
+            attempt.whenSuccess { $0.close() }
         }
     }
 
-    private func startConnecting() -> EventLoopFuture<any Channel> {
-        ClientBootstrap(group: MultiThreadedEventLoopGroup.singleton).connectTimeout(.seconds(10))
+    private func startConnecting(on loop: any EventLoop) -> EventLoopFuture<Connection> {
+        ClientBootstrap(group: loop).connectTimeout(.seconds(10))
             .channelInitializer { [tls, endpoint, requiresCloseNotify] channel in
                 channel.eventLoop.makeCompletedFuture {
                     let pipeline = channel.pipeline.syncOperations
@@ -131,6 +142,10 @@ package final class HTTPConnections: Sendable {
                 }
             }
             .connect(host: endpoint.host, port: endpoint.port)
+            .flatMapThrowing { channel in
+                let handler = try channel.pipeline.syncOperations.handler(type: HTTPExchangeHandler.self)
+                return Connection(channel: channel, handler: NIOLoopBound(handler, eventLoop: loop))
+            }
     }
 }
 

@@ -37,6 +37,13 @@ package final class KMIPClientConnection: Sendable {
     package static func open(
         to address: HostPort, tls: TLSContext, limits: TTLVLimits, deadline: NIODeadline, on loop: any EventLoop
     ) -> EventLoopFuture<KMIPClientConnection> {
+        // On another thread, the handshake could fail first, and its cause would be gone with the handler.
+        loop.flatSubmit { connect(to: address, tls: tls, limits: limits, deadline: deadline, on: loop) }
+    }
+
+    private static func connect(
+        to address: HostPort, tls: TLSContext, limits: TTLVLimits, deadline: NIODeadline, on loop: any EventLoop
+    ) -> EventLoopFuture<KMIPClientConnection> {
         ClientBootstrap(group: loop).connectTimeout(deadline - .now())
             .channelInitializer { channel in
                 channel.eventLoop.makeCompletedFuture {
