@@ -51,6 +51,11 @@ extension Operations {
             }
         }
 
+        @Test func `a leader with many leases rests for two seconds at most`() {
+            #expect(LeaseSweeper.rest(afterReadingFor: .milliseconds(100)) == .milliseconds(900))
+            #expect(LeaseSweeper.rest(afterReadingFor: .seconds(1)) == .seconds(2))
+        }
+
         @Test func `a failed creation is an error for its caller`() async throws {
             try await LeaseSite.run { site in
                 async let refused = refusal { try await site.request() }

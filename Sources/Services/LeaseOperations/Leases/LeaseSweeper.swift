@@ -19,8 +19,8 @@ package struct LeaseSweeper: Sendable {
     }
 
     private static let rowsAtOnce = 256
-    /// The leader rests so many times as long as it has read, which bounds its share of a core.
     private static let restFactor = 9
+    private static let longestRest = Duration.seconds(2)
     private static let timeForWrites = Duration.seconds(5)
 
     private let core: NodeCore
@@ -32,6 +32,10 @@ package struct LeaseSweeper: Sendable {
         self.observe = observe
         tokens = TokenService(core: core, trustDomain: trustDomain)
     }
+
+    /// How long the leader rests after it has read all leases. That keeps its share of a core to a tenth, unless
+    /// accounts would then outlive their leases by 5 s.
+    package static func rest(afterReadingFor time: Duration) -> Duration { min(time * restFactor, longestRest) }
 
     /// Works for all placements that this node leads, until cancelled. A token ends in many ways, some of which write
     /// nothing to the placement, so each round reads all leases.
@@ -60,7 +64,7 @@ package struct LeaseSweeper: Sendable {
         guard earliest <= ContinuousClock.now else { return .soon }
         var readingTime = Duration.zero
         let due = try await dueLeases(at: runtime, adding: &readingTime)
-        earliest = ContinuousClock.now + min(readingTime * Self.restFactor, Trigger.resync)
+        earliest = ContinuousClock.now + Self.rest(afterReadingFor: readingTime)
         if !due.isEmpty {
             // An end cannot be undone, so it does not rest on rows that lack the renewal of a token.
             try await core.quorumRead(of: runtime, in: core.ownContext)
