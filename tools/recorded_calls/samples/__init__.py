@@ -6,10 +6,13 @@ one that is refused late, and `stories` or `disasters` has the call that succeed
 
 from recorded_calls.samples.access import ACCESS
 from recorded_calls.samples.keys import KEYS, USES
+from recorded_calls.samples.leases import LEASES
 from recorded_calls.samples.operations import BACKUPS, EVIDENCE, FEDERATION
 from recorded_calls.samples.partners import PARTNERS
 from recorded_calls.samples.publications import PUBLICATIONS
 from recorded_calls.samples.sample import Sample
 from recorded_calls.samples.vault import VAULT
 
-SAMPLES: dict[str, Sample] = USES | KEYS | ACCESS | VAULT | EVIDENCE | BACKUPS | FEDERATION | PARTNERS | PUBLICATIONS
+SAMPLES: dict[str, Sample] = (
+    USES | KEYS | ACCESS | VAULT | EVIDENCE | BACKUPS | FEDERATION | PARTNERS | PUBLICATIONS | LEASES
+)

@@ -5,7 +5,7 @@ import json
 from recorded_calls.api import Fields
 from recorded_calls.callers import TENANT, Caller
 from recorded_calls.cryptography_of_callers import KEY_SET
-from recorded_calls.samples.sample import Names, Sample
+from recorded_calls.samples.sample import DAY, Names, Sample
 from recorded_calls.scene import Scene
 from recorded_calls.site import State
 
@@ -34,7 +34,8 @@ def _transit_import(scene: Scene) -> Fields:
 def _tenant(scene: Scene) -> str:
     """The rights on secrets and mounts are in a policy of their own, because an earlier release refuses their words."""
     principals = [Caller.OWNER.principal, Caller.TENANT.principal]
-    statement = {"id": "s", "effect": "allow", "principals": principals, "actions": ["secrets", "manageMounts"]}
+    actions = ["secrets", "manageMounts", "scheduleSecret", "manageSecretRules"]
+    statement = {"id": "s", "effect": "allow", "principals": principals, "actions": actions}
     scene.prepare("PutPolicy", placement=scene.home, name="secrets", document=json.dumps({"statements": [statement]}))
     return f"{scene.placement}/{TENANT}"
 
@@ -54,6 +55,18 @@ def _of_secret(*, flaw: Fields | None = None, is_destroyed: bool = False, **fiel
         return {"name": name, **fields}
 
     return Sample(Names.PLACEMENT, request, flaw or {"name": "no name"})
+
+
+def _scheduled_secret(scene: Scene) -> Fields:
+    name = f"{_tenant(scene)}/secret/{scene.word}"
+    scene.prepare("GenerateSecret", name=name, period=30 * DAY)
+    return {"name": name}
+
+
+def _stored_rule(scene: Scene) -> Fields:
+    rule = {"scope": _tenant(scene), "name": scene.word}
+    scene.prepare("PutSecretRule", **rule, length=8, alphabet="01")
+    return rule
 
 
 def _of_login_method(*, flaw: Fields | None = None, **fields: object) -> Sample:
@@ -83,6 +96,12 @@ VAULT = {
     "SetSecretDefaults": _of_tenant("mount", "/secret", settings={"max_versions": 10}, flaw={"mount": "no name"}),
     "ListSecretReceipts": _of_secret(is_destroyed=True),
     "SignSecretReceipt": _of_secret(is_destroyed=True, format="json", flaw={"format": "x"}),
+    "GenerateSecret": _of_secret(rule="hex", flaw={"period": 1}),
+    "ListSecretSchedules": _of_tenant("scope", page_size=2, flaw={"scope": "no name"}),
+    "StopSecretSchedule": Sample(Names.PLACEMENT, _scheduled_secret, {"name": "no name"}),
+    "PutSecretRule": _of_tenant("scope", name="pin", length=8, alphabet="0123456789", flaw={"length": 1}),
+    "ListSecretRules": _of_tenant("scope", flaw={"scope": "no name"}),
+    "RemoveSecretRule": Sample(Names.PLACEMENT, _stored_rule, {"name": "no name"}),
     "DescribeTransitKey": Sample(Names.PLACEMENT, _transit_key, {"name": {"mount": "sys"}}),
     "ImportTransitKey": Sample(Names.PLACEMENT, _transit_import, {"algorithm": "rot13"}),
     "ListTransitKeys": _of_tenant("tenant", mount="transit", flaw={"mount": "sys"}),
