@@ -9,7 +9,9 @@ import Testing
 
     init() throws {
         roles = try ServingConfiguration.parse(exampleFile, source: "file").roles
-        worker = LeaseWorker(roles: roles, driver: world, source: world, monitor: quietMonitor())
+        // Among other tests, minutes can pass between two rounds.
+        worker = LeaseWorker(
+            roles: roles, driver: world, source: world, monitor: quietMonitor(), sweepInterval: .seconds(86_400))
     }
 
     /// The lease's ID is its account's name without the prefix.

@@ -7,13 +7,13 @@ package actor LeaseWorker {
     private static let firstPause = Duration.milliseconds(250)
     /// Each refused call leaves an audit record, and each refused login a line in the database's log.
     private static let longestPause = Duration.seconds(4)
-    private static let sweepInterval = Duration.seconds(60)
     private static let sweepRetryInterval = Duration.seconds(5)
 
     private let executor = BlockingExecutor(label: "database-leases")
     private let driver: any DatabaseDriver
     private let source: any LeaseSource
     private let monitor: ServingMonitor
+    private let sweepInterval: Duration
     private var steps: LeaseSteps
     private var session: (any DatabaseSession)?
     /// Nil until the database is registered.
@@ -24,7 +24,12 @@ package actor LeaseWorker {
 
     package nonisolated var unownedExecutor: UnownedSerialExecutor { executor.asUnownedSerialExecutor() }
 
-    package init(roles: [LeasedRole], driver: any DatabaseDriver, source: any LeaseSource, monitor: ServingMonitor) {
+    /// Only tests have another interval between sweeps.
+    package init(
+        roles: [LeasedRole], driver: any DatabaseDriver, source: any LeaseSource, monitor: ServingMonitor,
+        sweepInterval: Duration = .seconds(60)
+    ) {
+        self.sweepInterval = sweepInterval
         self.driver = driver
         self.source = source
         self.monitor = monitor
@@ -104,7 +109,7 @@ package actor LeaseWorker {
         do {
             guard try await steps.sweep(on: session, names: names) else { return }
             monitor.noteSweep()
-            nextSweep = .now + Self.sweepInterval
+            nextSweep = .now + sweepInterval
         } catch let error as ClientError {
             // A list that keeps failing must not slow down the work on leases.
             monitor.noteFailedSweep(error)
