@@ -139,18 +139,19 @@ extension SimulatedFederation {
         record(.management, node, "should be at \(host)")
         // The others learn of the new host by the directory, which needs a majority without this node for that.
         let hasDeadMember = target.dead.contains { target.directory.node(UInt16($0))?.isRemoved == false }
-        let others = staying.filter { $0 != node.number }
-        guard random.draw(below: 2) == 0, !hasDeadMember, knowEachOther(others) else { return }
+        guard random.draw(below: 2) == 0, !hasDeadMember, othersKnowEachOther(without: node) else { return }
         node.file = target.endpoints
         crash(node, isSeen: true, restartAfter: 300_000_000)
     }
 
-    /// Whether each of these nodes has applied the present addresses of all of them. The leader's directory does not
-    /// show that: a node that missed the last move would reach nobody after the next one.
-    func knowEachOther(_ numbers: [Int]) -> Bool {
-        numbers.allSatisfy { number in
-            let state = node(number).directory.state
-            return numbers.allSatisfy { state.node(UInt16($0))?.endpoints == target.endpoints[$0 - 1] }
+    /// Whether each other node has applied the present addresses of all of them. The leader's directory does not show
+    /// that: a node that missed the last move would reach nobody after the next one. A node that is to leave counts,
+    /// because it may still have a vote.
+    func othersKnowEachOther(without absent: SimulatedNode) -> Bool {
+        let others = nodes.filter { $0 !== absent }
+        return others.allSatisfy { node in
+            let state = node.directory.state
+            return others.allSatisfy { state.node(UInt16($0.number))?.endpoints == target.endpoints[$0.number - 1] }
         }
     }
 

@@ -250,7 +250,7 @@ extension SimulatedFederation {
         guard nodes.allSatisfy({ !$0.mustBeWiped || $0 === node }) else { return false }
         if plan.isReconfigured, !node.mustBeWiped {
             // A node that has missed a move may have only this one to learn the new address from.
-            guard pendingChange == nil, knowEachOther(staying.filter { $0 != node.number }) else { return false }
+            guard pendingChange == nil, othersKnowEachOther(without: node) else { return false }
         }
         guard nodes.contains(where: { $0 === node }) else { return false }
         return manager.work.filter { !$0.desired.isEmpty }.allSatisfy { work in

@@ -77,6 +77,11 @@ struct SimulatedFederationTests {
         #expect(result.violation == nil, "\(String(describing: result.violation))")
     }
 
+    @Test("The move of a voter that is to leave also delays the next move") func moveOfLeavingVoter() {
+        let result = SeedRun.result(of: SimulationPlan(seed: 760_710_451_325))
+        #expect(result.violation == nil, "\(String(describing: result.violation))")
+    }
+
     @Test("No disk is lost while it alone can tell a node where another one went") func lossAfterMove() {
         let faults = SimulationPlan(seed: 900_000_000_010).faults.subtracting([
             .clouds, .clusterRecords, .objects, .partners,
