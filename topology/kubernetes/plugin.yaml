@@ -12,6 +12,8 @@ key: eu/acme/kubernetes
 endpoints: [eu-west.keys.example:7201, eu-central.keys.example:7201, eu-north.keys.example:7201]
 # Nearest first.
 regions: [eu-west, eu-central, eu-north]
+# Spreads Encrypt and Decrypt over the holders of the nearest region.
+balance: region
 identity: /etc/claviger/identity
 trustDomain: claviger.local
 

@@ -23,9 +23,13 @@ public struct KeyClient: Sendable {
     ///   - identity: the directory with this program's `ca.pem`, `cert.pem` and `key.pem`. Renewed files are read
     ///     without a restart.
     ///   - preferredRegions: the regions to ask first, nearest first.
-    public init(endpoints: [String], identity: String, preferredRegions: [String] = []) async throws(ClientError) {
+    ///   - balance: over which holders the uses of keys are spread.
+    public init(endpoints: [String], identity: String, preferredRegions: [String] = [], balance: Balance = .first)
+        async throws(ClientError)
+    {
         guard !endpoints.isEmpty else { throw ClientError(.invalidRequest, "at least one endpoint is required") }
-        let configuration = try Self.configuration(endpoints, identity: identity, preferredRegions: preferredRegions)
+        var configuration = try Self.configuration(endpoints, identity: identity, preferredRegions: preferredRegions)
+        configuration.balance = balance.setting
         client = try await ClientAPI.FailoverClient(configuration)
     }
 
@@ -37,10 +41,13 @@ public struct KeyClient: Sendable {
     ///   - endpoints: as above. Those of the file are the default.
     ///   - identity: as above.
     ///   - preferredRegions: as above.
-    public init(trust: String, endpoints: [String] = [], identity: String, preferredRegions: [String] = [])
-        async throws(ClientError)
-    {
+    ///   - balance: as above.
+    public init(
+        trust: String, endpoints: [String] = [], identity: String, preferredRegions: [String] = [],
+        balance: Balance = .first
+    ) async throws(ClientError) {
         var configuration = try Self.configuration(endpoints, identity: identity, preferredRegions: preferredRegions)
+        configuration.balance = balance.setting
         do {
             try configuration.trust(file: trust)
         } catch {

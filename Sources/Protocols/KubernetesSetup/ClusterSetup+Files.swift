@@ -48,6 +48,7 @@ extension ClusterSetup {
         ]
         lines += settings.endpoints.map { "  - \(quoted("\($0)"))" }
         if !settings.regions.isEmpty { lines.append("regions: \(list(settings.regions))") }
+        lines.append("balance: region")
         if let address = settings.metricsAddress { lines.append("metricsAddress: \(quoted("\(address)"))") }
         if let address = settings.healthAddress { lines.append("healthAddress: \(quoted("\(address)"))") }
         lines += [

@@ -14,6 +14,8 @@ package struct ClientConfiguration: Sendable {
     package var credentials: TLSCredentials
     /// Nearest first. Regions that are not named come last.
     package var preferredRegions: [String]
+    /// Over which holders the uses of keys are spread. Rate limits count at each node, so spreading multiplies them.
+    package var balance = Balance.first
     package var trustDomain = "claviger.local"
     /// Longest time for one node, so that there is time left for another one.
     package var attemptTimeout = TimeAmount.milliseconds(800)
@@ -26,6 +28,7 @@ package struct ClientConfiguration: Sendable {
     package var refreshInterval = TimeAmount.seconds(10)
     package var connection = UnaryClientConfiguration()
     /// Called on the client's loop whenever the calls about a placement move to a holder that is not the preferred one.
+    /// Calls that are spread count only when they leave the holders over which they should be spread.
     package var onFailover: (@Sendable () -> Void)?
 
     package init(endpoints: [ClientEndpoint], credentials: TLSCredentials, preferredRegions: [String] = []) {

@@ -55,9 +55,16 @@ final class ClientCore {
     /// Reports a failover. A refresh often finds a lost node before any call does, so failed attempts would miss it.
     func noteAnswer(from link: NodeLink, on route: CallRoute) {
         guard let onFailover = configuration.onFailover, case .holders = route.base else { return }
-        guard lastAnswered.updateValue(link.endpoint, forKey: route) != link.endpoint else { return }
+        let former = lastAnswered.updateValue(link.endpoint, forKey: route)
+        guard !areInterchangeable(link.endpoint, former, on: route) else { return }
         let preferred = map.candidates(for: route, preferring: configuration.preferredRegions)?.first
-        if link.endpoint != preferred { onFailover() }
+        if !areInterchangeable(link.endpoint, preferred, on: route) { onFailover() }
+    }
+
+    /// Whether the calls of a route go to either node while all is well.
+    private func areInterchangeable(_ one: ClientEndpoint, _ other: ClientEndpoint?, on route: CallRoute) -> Bool {
+        guard route.isSpread else { return one == other }
+        return configuration.balance == .all || one.region == other?.region
     }
 
     /// Nil until the federation has described the placement.
@@ -99,11 +106,19 @@ final class ClientCore {
             return .failure(map.exclusion(ofAllOn: route) ?? unserved)
         }
         do {
-            let links = try endpoints.map { try link(to: $0) }
+            var links = try endpoints.map { try link(to: $0) }
+            if route.isSpread { links = balanced(links) }
             return .success(links.filter { !$0.isAvoided } + links.filter(\.isAvoided))
         } catch {
             return .failure(ClientError(.internalError, "cannot set up a connection: \(error)"))
         }
+    }
+
+    /// The links in the order for one call. Those that are not ready remain its last resort.
+    private func balanced(_ links: [NodeLink]) -> [NodeLink] {
+        let ready = configuration.balance.order(of: links.map(\.load))
+        let others = links.indices.filter { !ready.contains($0) }
+        return (ready + others).map { links[$0] }
     }
 
     private func link(to endpoint: ClientEndpoint) throws(TransportError) -> NodeLink {

@@ -1,6 +1,7 @@
 package import NIOCore
 import NIOPosix
 import SwiftProtobuf
+import Transport
 import UnaryGRPC
 
 /// A client of a whole federation. It sends each call to a node that may hold the key, the nearest first, and goes on
@@ -13,6 +14,7 @@ package final class FailoverClient: Sendable {
     let defaultTimeout: TimeAmount
     /// Whether nodes are asked that the configuration does not name.
     package let asksOthers: Bool
+    private let balance: Balance
     let statusRequest: Claviger_V1_NodeStatusRequest
     let writtenSecrets = WrittenTokens()
 
@@ -27,6 +29,7 @@ package final class FailoverClient: Sendable {
         self.eventLoop = loop
         self.defaultTimeout = defaultTimeout
         asksOthers = configuration.asksOthers
+        balance = configuration.balance
         statusRequest = configuration.statusRequest
         do {
             core = try await loop.submit {
@@ -71,8 +74,9 @@ package final class FailoverClient: Sendable {
         } catch {
             throw ClientError(.invalidRequest, "the request cannot be encoded")
         }
+        let narrowed = route.narrowed(for: method, spreading: balance != .first)
         let sent = CallRace.Request(
-            method: method, message: ByteBuffer(bytes: bytes), route: route.narrowed(for: method), mayHedge: mayHedge,
+            method: method, message: ByteBuffer(bytes: bytes), route: narrowed, mayHedge: mayHedge,
             deadline: .now() + (timeout ?? defaultTimeout), asksOnce: asksOnce, changesNothing: changesNothing,
             trace: Self.trace, extraTime: extraTime, extraReplyTime: extraReplyTime)
         let reply = try await race(sent).get()

@@ -33,6 +33,12 @@ final class NodeLink {
 
     var isAvoided: Bool { failures > 0 }
 
+    /// What a `Balance` chooses by.
+    var load: Balance.Server {
+        Balance.Server(
+            region: endpoint.region, isReady: !isAvoided && client.failure == nil, callsInFlight: client.callsInFlight)
+    }
+
     /// Why there is no connection to the node; nil if there is one, or none was tried.
     var failure: ConnectionFailure? {
         guard var failure = client.failure else { return nil }

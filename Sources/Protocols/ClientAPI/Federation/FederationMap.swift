@@ -85,6 +85,8 @@ struct FederationMap: Sendable {
             let all = candidates(for: base, preferring: regions)
             guard mayExcludeHolders(on: base) else { return all }
             return all?.filter { endpoint in base.placements.allSatisfy { admits(endpoint, toPlaintextOf: $0) } }
+        case .spread(let inner):
+            return candidates(for: inner, preferring: regions)
         }
     }
 
@@ -166,22 +168,37 @@ enum CallRoute: Sendable, Hashable {
     case commonHolders(String, String)
     /// Those nodes of another route whose regions may see the plaintext of its placements.
     indirect case plaintext(CallRoute)
+    /// The nodes of another route, in the order that the client's `Balance` gives them for each call.
+    indirect case spread(CallRoute)
 
     /// The route for a call of this method. A call that names its node goes there whatever it carries.
-    func narrowed(for method: String) -> CallRoute {
+    func narrowed(for method: String, spreading: Bool) -> CallRoute {
         switch self {
-        case .holders, .commonHolders: PlaintextCalls.methods.contains(method) ? .plaintext(self) : self
-        case .anywhere, .node, .plaintext: self
+        case .holders, .commonHolders:
+            let allowed: CallRoute = PlaintextCalls.methods.contains(method) ? .plaintext(self) : self
+            return spreading && SpreadCalls.methods.contains(method) ? .spread(allowed) : allowed
+        case .anywhere, .node, .plaintext, .spread: return self
         }
     }
 
     var carriesPlaintext: Bool {
-        if case .plaintext = self { true } else { false }
+        switch self {
+        case .plaintext: true
+        case .spread(let inner): inner.carriesPlaintext
+        case .anywhere, .node, .holders, .commonHolders: false
+        }
     }
 
-    /// The route without regard to plaintext.
+    var isSpread: Bool {
+        if case .spread = self { true } else { false }
+    }
+
+    /// The route without regard to plaintext and to spreading.
     var base: CallRoute {
-        if case .plaintext(let base) = self { base } else { self }
+        switch self {
+        case .plaintext(let inner), .spread(let inner): inner.base
+        case .anywhere, .node, .holders, .commonHolders: self
+        }
     }
 
     /// The placements that the call is about.
@@ -191,7 +208,7 @@ enum CallRoute: Sendable, Hashable {
         case .node(_, let placement): placement.isEmpty ? [] : [placement]
         case .holders(let placement, _): [placement]
         case .commonHolders(let first, let second): [first, second]
-        case .plaintext(let base): base.placements
+        case .plaintext(let inner), .spread(let inner): inner.placements
         }
     }
 }

@@ -29,6 +29,8 @@ package struct SocketConfiguration: Sendable {
     package var endpoints: [ClientEndpoint]
     /// Nearest first.
     package var regions: [String] = []
+    /// Over which holders Encrypt and Decrypt are spread.
+    package var balance = Balance.first
     /// The directory of `ca.pem`, `cert.pem` and `key.pem`.
     package var identity: String
     package var trustDomain = "claviger.local"

@@ -8,7 +8,7 @@ import YAMLGuard
 extension SocketConfiguration {
     static let keys = [
         "socket", "socketMode", "socketOwner", "socketGroup", "key", "endpoints", "regions", "identity", "trustDomain",
-        "statusRefresh", "proofInterval", "allowedUIDs", "trust",
+        "statusRefresh", "proofInterval", "allowedUIDs", "trust", "balance",
     ]
 
     /// The fields of one socket. What its entry does not have is taken from the top of the file.
@@ -36,6 +36,7 @@ extension SocketConfiguration {
             socket: try socket(file), key: try key(file), endpoints: try endpoints(file),
             identity: try path("identity", file))
         result.regions = try file.optional("regions")?.texts() ?? []
+        result.balance = try file.optional("balance")?.word(Balance.self) ?? result.balance
         result.trustDomain = try file.optional("trustDomain")?.text() ?? result.trustDomain
         if file.optional("trust") != nil {
             guard file.optional("trustDomain") == nil else {

@@ -42,6 +42,7 @@ package final class FederationAccess: Sendable {
         var client = try ClientConfiguration(
             endpoints: configuration.endpoints, identityDirectory: configuration.identity,
             preferredRegions: configuration.regions)
+        client.balance = configuration.balance
         client.trustDomain = configuration.trustDomain
         if let trust = configuration.trust { try client.trust(file: trust) }
         // All connections change to a new identity together, after it has used the key.

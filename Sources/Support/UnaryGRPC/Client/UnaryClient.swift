@@ -99,6 +99,9 @@ package final class UnaryClient: @unchecked Sendable {
     /// Whether a call still waits for a connection, so that no server has seen it. On the loop.
     package func isWaiting(_ number: UInt64) -> Bool { open[number].map { $0.streamID == nil } ?? false }
 
+    /// How many calls have begun and not ended, including those that wait for a connection. On the loop.
+    package var callsInFlight: Int { open.count }
+
     private func nextNumber() -> UInt64 { numbers.add(1, ordering: .relaxed).newValue }
 
     private func start(
