@@ -217,6 +217,13 @@ package nonisolated struct Claviger_V1_BeginBackupRequest: Sendable {
   /// The highest format of manifests that the caller reads; zero means 1.
   package var manifestFormat: UInt32 = 0
 
+  /// Lets the node answer without a manifest after some seconds of work. The caller then repeats the call at that node,
+  /// with the session, until the manifest comes. Otherwise one call works through the whole placement.
+  package var inSteps: Bool = false
+
+  /// Continues a session. The other fields are not read then.
+  package var session: Data = Data()
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -235,6 +242,9 @@ package nonisolated struct Claviger_V1_BackupSession: Sendable {
   package var manifest: Data = Data()
 
   package var shares: [Data] = []
+
+  /// Of BeginBackup, with the manifest: what the backup has besides keys.
+  package var resources: [Claviger_V1_ResourceCount] = []
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -672,7 +682,7 @@ nonisolated extension Claviger_V1_BackupRetention: SwiftProtobuf.Message, SwiftP
 
 nonisolated extension Claviger_V1_BeginBackupRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".BeginBackupRequest"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}placement\0\u{1}location\0\u{3}shares_location\0\u{3}manifest_format\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}placement\0\u{1}location\0\u{3}shares_location\0\u{3}manifest_format\0\u{3}in_steps\0\u{1}session\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -684,6 +694,8 @@ nonisolated extension Claviger_V1_BeginBackupRequest: SwiftProtobuf.Message, Swi
       case 2: try { try decoder.decodeSingularStringField(value: &self.location) }()
       case 3: try { try decoder.decodeSingularStringField(value: &self.sharesLocation) }()
       case 4: try { try decoder.decodeSingularUInt32Field(value: &self.manifestFormat) }()
+      case 5: try { try decoder.decodeSingularBoolField(value: &self.inSteps) }()
+      case 6: try { try decoder.decodeSingularBytesField(value: &self.session) }()
       default: break
       }
     }
@@ -702,6 +714,12 @@ nonisolated extension Claviger_V1_BeginBackupRequest: SwiftProtobuf.Message, Swi
     if self.manifestFormat != 0 {
       try visitor.visitSingularUInt32Field(value: self.manifestFormat, fieldNumber: 4)
     }
+    if self.inSteps != false {
+      try visitor.visitSingularBoolField(value: self.inSteps, fieldNumber: 5)
+    }
+    if !self.session.isEmpty {
+      try visitor.visitSingularBytesField(value: self.session, fieldNumber: 6)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -710,6 +728,8 @@ nonisolated extension Claviger_V1_BeginBackupRequest: SwiftProtobuf.Message, Swi
     if lhs.location != rhs.location {return false}
     if lhs.sharesLocation != rhs.sharesLocation {return false}
     if lhs.manifestFormat != rhs.manifestFormat {return false}
+    if lhs.inSteps != rhs.inSteps {return false}
+    if lhs.session != rhs.session {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -717,7 +737,7 @@ nonisolated extension Claviger_V1_BeginBackupRequest: SwiftProtobuf.Message, Swi
 
 nonisolated extension Claviger_V1_BackupSession: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".BackupSession"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}session\0\u{1}node\0\u{1}manifest\0\u{1}shares\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}session\0\u{1}node\0\u{1}manifest\0\u{1}shares\0\u{1}resources\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -729,6 +749,7 @@ nonisolated extension Claviger_V1_BackupSession: SwiftProtobuf.Message, SwiftPro
       case 2: try { try decoder.decodeSingularStringField(value: &self.node) }()
       case 3: try { try decoder.decodeSingularBytesField(value: &self.manifest) }()
       case 4: try { try decoder.decodeRepeatedBytesField(value: &self.shares) }()
+      case 5: try { try decoder.decodeRepeatedMessageField(value: &self.resources) }()
       default: break
       }
     }
@@ -747,6 +768,9 @@ nonisolated extension Claviger_V1_BackupSession: SwiftProtobuf.Message, SwiftPro
     if !self.shares.isEmpty {
       try visitor.visitRepeatedBytesField(value: self.shares, fieldNumber: 4)
     }
+    if !self.resources.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.resources, fieldNumber: 5)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -755,6 +779,7 @@ nonisolated extension Claviger_V1_BackupSession: SwiftProtobuf.Message, SwiftPro
     if lhs.node != rhs.node {return false}
     if lhs.manifest != rhs.manifest {return false}
     if lhs.shares != rhs.shares {return false}
+    if lhs.resources != rhs.resources {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -44,6 +44,9 @@ package nonisolated struct Claviger_V1_CreateReportRequest: Sendable {
   /// The text of a policy file; the defaults if empty.
   package var policy: String = String()
 
+  /// The most bytes that the caller accepts. Zero means 256 MiB, and more than 16 GiB means 16 GiB.
+  package var sizeLimit: UInt64 = 0
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -184,7 +187,7 @@ fileprivate nonisolated let _protobuf_package = "claviger.v1"
 
 nonisolated extension Claviger_V1_CreateReportRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".CreateReportRequest"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}placement\0\u{1}kind\0\u{1}format\0\u{1}tenant\0\u{1}policy\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}placement\0\u{1}kind\0\u{1}format\0\u{1}tenant\0\u{1}policy\0\u{3}size_limit\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -197,6 +200,7 @@ nonisolated extension Claviger_V1_CreateReportRequest: SwiftProtobuf.Message, Sw
       case 3: try { try decoder.decodeSingularStringField(value: &self.format) }()
       case 4: try { try decoder.decodeSingularStringField(value: &self.tenant) }()
       case 5: try { try decoder.decodeSingularStringField(value: &self.policy) }()
+      case 6: try { try decoder.decodeSingularUInt64Field(value: &self.sizeLimit) }()
       default: break
       }
     }
@@ -218,6 +222,9 @@ nonisolated extension Claviger_V1_CreateReportRequest: SwiftProtobuf.Message, Sw
     if !self.policy.isEmpty {
       try visitor.visitSingularStringField(value: self.policy, fieldNumber: 5)
     }
+    if self.sizeLimit != 0 {
+      try visitor.visitSingularUInt64Field(value: self.sizeLimit, fieldNumber: 6)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -227,6 +234,7 @@ nonisolated extension Claviger_V1_CreateReportRequest: SwiftProtobuf.Message, Sw
     if lhs.format != rhs.format {return false}
     if lhs.tenant != rhs.tenant {return false}
     if lhs.policy != rhs.policy {return false}
+    if lhs.sizeLimit != rhs.sizeLimit {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

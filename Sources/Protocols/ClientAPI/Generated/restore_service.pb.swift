@@ -54,6 +54,22 @@ package nonisolated struct Claviger_V1_BeginRestoreRequest: Sendable {
   package init() {}
 }
 
+/// How many objects of one kind other than keys there are.
+package nonisolated struct Claviger_V1_ResourceCount: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// Such as kv-secret or alias.
+  package var kind: String = String()
+
+  package var count: UInt64 = 0
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+}
+
 package nonisolated struct Claviger_V1_RestoreResult: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
@@ -80,6 +96,9 @@ package nonisolated struct Claviger_V1_RestoreResult: Sendable {
   package var hasProtections: Bool {self._protections != nil}
   /// Clears the value of `protections`. Subsequent reads from it will return its default value.
   package mutating func clearProtections() {self._protections = nil}
+
+  /// What the backup has besides keys.
+  package var resources: [Claviger_V1_ResourceCount] = []
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -256,6 +275,9 @@ package nonisolated struct Claviger_V1_RestoreState: Sendable {
   /// RepeatChanges: the changes that had no effect, because the placement lacks their key or version.
   package var skippedChanges: [String] = []
 
+  /// What the placement has besides keys, of the kinds that backups contain.
+  package var resources: [Claviger_V1_ResourceCount] = []
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -418,9 +440,44 @@ nonisolated extension Claviger_V1_BeginRestoreRequest: SwiftProtobuf.Message, Sw
   }
 }
 
+nonisolated extension Claviger_V1_ResourceCount: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".ResourceCount"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}kind\0\u{1}count\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.kind) }()
+      case 2: try { try decoder.decodeSingularUInt64Field(value: &self.count) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.kind.isEmpty {
+      try visitor.visitSingularStringField(value: self.kind, fieldNumber: 1)
+    }
+    if self.count != 0 {
+      try visitor.visitSingularUInt64Field(value: self.count, fieldNumber: 2)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Claviger_V1_ResourceCount, rhs: Claviger_V1_ResourceCount) -> Bool {
+    if lhs.kind != rhs.kind {return false}
+    if lhs.count != rhs.count {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
 nonisolated extension Claviger_V1_RestoreResult: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".RestoreResult"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}versions_opened\0\u{1}federation\0\u{1}protections\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}versions_opened\0\u{1}federation\0\u{1}protections\0\u{1}resources\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -431,6 +488,7 @@ nonisolated extension Claviger_V1_RestoreResult: SwiftProtobuf.Message, SwiftPro
       case 1: try { try decoder.decodeSingularUInt64Field(value: &self.versionsOpened) }()
       case 2: try { try decoder.decodeSingularMessageField(value: &self._federation) }()
       case 3: try { try decoder.decodeSingularMessageField(value: &self._protections) }()
+      case 4: try { try decoder.decodeRepeatedMessageField(value: &self.resources) }()
       default: break
       }
     }
@@ -450,6 +508,9 @@ nonisolated extension Claviger_V1_RestoreResult: SwiftProtobuf.Message, SwiftPro
     try { if let v = self._protections {
       try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
     } }()
+    if !self.resources.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.resources, fieldNumber: 4)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -457,6 +518,7 @@ nonisolated extension Claviger_V1_RestoreResult: SwiftProtobuf.Message, SwiftPro
     if lhs.versionsOpened != rhs.versionsOpened {return false}
     if lhs._federation != rhs._federation {return false}
     if lhs._protections != rhs._protections {return false}
+    if lhs.resources != rhs.resources {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -749,7 +811,7 @@ nonisolated extension Claviger_V1_RestoreStageRequest: SwiftProtobuf.Message, Sw
 
 nonisolated extension Claviger_V1_RestoreState: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".RestoreState"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}stage\0\u{1}attempt\0\u{1}backup\0\u{1}group\0\u{1}generation\0\u{1}term\0\u{1}index\0\u{1}time\0\u{1}holds\0\u{1}keys\0\u{3}abandon_refusal\0\u{3}skipped_changes\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}stage\0\u{1}attempt\0\u{1}backup\0\u{1}group\0\u{1}generation\0\u{1}term\0\u{1}index\0\u{1}time\0\u{1}holds\0\u{1}keys\0\u{3}abandon_refusal\0\u{3}skipped_changes\0\u{1}resources\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -769,6 +831,7 @@ nonisolated extension Claviger_V1_RestoreState: SwiftProtobuf.Message, SwiftProt
       case 10: try { try decoder.decodeSingularUInt64Field(value: &self.keys) }()
       case 11: try { try decoder.decodeSingularStringField(value: &self.abandonRefusal) }()
       case 12: try { try decoder.decodeRepeatedStringField(value: &self.skippedChanges) }()
+      case 13: try { try decoder.decodeRepeatedMessageField(value: &self.resources) }()
       default: break
       }
     }
@@ -811,6 +874,9 @@ nonisolated extension Claviger_V1_RestoreState: SwiftProtobuf.Message, SwiftProt
     if !self.skippedChanges.isEmpty {
       try visitor.visitRepeatedStringField(value: self.skippedChanges, fieldNumber: 12)
     }
+    if !self.resources.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.resources, fieldNumber: 13)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -827,6 +893,7 @@ nonisolated extension Claviger_V1_RestoreState: SwiftProtobuf.Message, SwiftProt
     if lhs.keys != rhs.keys {return false}
     if lhs.abandonRefusal != rhs.abandonRefusal {return false}
     if lhs.skippedChanges != rhs.skippedChanges {return false}
+    if lhs.resources != rhs.resources {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
