@@ -80,6 +80,9 @@ package nonisolated struct ProtoAssignmentRow: Sendable {
 
   package var replicas: [UInt64] = []
 
+  /// from feature level 5 on
+  package var nonVoters: [UInt64] = []
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -148,6 +151,11 @@ package nonisolated struct ProtoPlacementRecordRow: @unchecked Sendable {
   package var hasPartialRestore: Bool {_storage._partialRestore != nil}
   /// Clears the value of `partialRestore`. Subsequent reads from it will return its default value.
   package mutating func clearPartialRestore() {_uniqueStorage()._partialRestore = nil}
+
+  package var leavingNonVoters: [UInt64] {
+    get {_storage._leavingNonVoters}
+    set {_uniqueStorage()._leavingNonVoters = newValue}
+  }
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -3117,6 +3125,8 @@ package nonisolated struct ProtoGroupRow: Sendable {
 
   package var foundingTerm: UInt64 = 0
 
+  package var nonVoters: [UInt64] = []
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -3386,6 +3396,14 @@ package nonisolated struct ProtoDirectoryCommandRow: @unchecked Sendable {
     set {_uniqueStorage()._body = .restorePolicy(newValue)}
   }
 
+  package var setGroupHolders: ProtoDirectoryCommandRow.SetGroupHolders {
+    get {
+      if case .setGroupHolders(let v)? = _storage._body {return v}
+      return ProtoDirectoryCommandRow.SetGroupHolders()
+    }
+    set {_uniqueStorage()._body = .setGroupHolders(newValue)}
+  }
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package nonisolated enum OneOf_Body: Equatable, Sendable {
@@ -3416,6 +3434,7 @@ package nonisolated struct ProtoDirectoryCommandRow: @unchecked Sendable {
     case claimGroup(ProtoDirectoryCommandRow.ClaimGroup)
     case restoreFederation(ProtoDirectoryCommandRow.RestoreFederation)
     case restorePolicy(ProtoDirectoryCommandRow.RestorePolicy)
+    case setGroupHolders(ProtoDirectoryCommandRow.SetGroupHolders)
 
   }
 
@@ -3445,6 +3464,22 @@ package nonisolated struct ProtoDirectoryCommandRow: @unchecked Sendable {
     package var id: UInt64 = 0
 
     package var replicas: [UInt64] = []
+
+    package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+    package init() {}
+  }
+
+  package nonisolated struct SetGroupHolders: Sendable {
+    // SwiftProtobuf.Message conformance is added in an extension below. See the
+    // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+    // methods supported on all messages.
+
+    package var id: UInt64 = 0
+
+    package var voters: [UInt64] = []
+
+    package var nonVoters: [UInt64] = []
 
     package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -3783,7 +3818,7 @@ nonisolated extension ProtoRegionRow: SwiftProtobuf.Message, SwiftProtobuf._Mess
 
 nonisolated extension ProtoAssignmentRow: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".AssignmentRow"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}version\0\u{1}replicas\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}version\0\u{1}replicas\0\u{3}non_voters\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -3793,6 +3828,7 @@ nonisolated extension ProtoAssignmentRow: SwiftProtobuf.Message, SwiftProtobuf._
       switch fieldNumber {
       case 1: try { try decoder.decodeSingularUInt64Field(value: &self.version) }()
       case 2: try { try decoder.decodeRepeatedUInt64Field(value: &self.replicas) }()
+      case 3: try { try decoder.decodeRepeatedUInt64Field(value: &self.nonVoters) }()
       default: break
       }
     }
@@ -3805,12 +3841,16 @@ nonisolated extension ProtoAssignmentRow: SwiftProtobuf.Message, SwiftProtobuf._
     if !self.replicas.isEmpty {
       try visitor.visitPackedUInt64Field(value: self.replicas, fieldNumber: 2)
     }
+    if !self.nonVoters.isEmpty {
+      try visitor.visitPackedUInt64Field(value: self.nonVoters, fieldNumber: 3)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   package static func ==(lhs: ProtoAssignmentRow, rhs: ProtoAssignmentRow) -> Bool {
     if lhs.version != rhs.version {return false}
     if lhs.replicas != rhs.replicas {return false}
+    if lhs.nonVoters != rhs.nonVoters {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -3818,7 +3858,7 @@ nonisolated extension ProtoAssignmentRow: SwiftProtobuf.Message, SwiftProtobuf._
 
 nonisolated extension ProtoPlacementRecordRow: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".PlacementRecordRow"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}placement\0\u{1}regions\0\u{1}assignment\0\u{1}closed\0\u{1}restoring\0\u{1}generation\0\u{1}restoration\0\u{3}partial_restore\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}placement\0\u{1}regions\0\u{1}assignment\0\u{1}closed\0\u{1}restoring\0\u{1}generation\0\u{1}restoration\0\u{3}partial_restore\0\u{3}leaving_non_voters\0")
 
   fileprivate class _StorageClass {
     var _placement: ProtoPlacementRow? = nil
@@ -3829,6 +3869,7 @@ nonisolated extension ProtoPlacementRecordRow: SwiftProtobuf.Message, SwiftProto
     var _generation: UInt64 = 0
     var _restoration: ProtoRestorationRow? = nil
     var _partialRestore: ProtoPartialRestoreRow? = nil
+    var _leavingNonVoters: [UInt64] = []
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -3847,6 +3888,7 @@ nonisolated extension ProtoPlacementRecordRow: SwiftProtobuf.Message, SwiftProto
       _generation = source._generation
       _restoration = source._restoration
       _partialRestore = source._partialRestore
+      _leavingNonVoters = source._leavingNonVoters
     }
   }
 
@@ -3873,6 +3915,7 @@ nonisolated extension ProtoPlacementRecordRow: SwiftProtobuf.Message, SwiftProto
         case 6: try { try decoder.decodeSingularUInt64Field(value: &_storage._generation) }()
         case 7: try { try decoder.decodeSingularMessageField(value: &_storage._restoration) }()
         case 8: try { try decoder.decodeSingularMessageField(value: &_storage._partialRestore) }()
+        case 9: try { try decoder.decodeRepeatedUInt64Field(value: &_storage._leavingNonVoters) }()
         default: break
         }
       }
@@ -3909,6 +3952,9 @@ nonisolated extension ProtoPlacementRecordRow: SwiftProtobuf.Message, SwiftProto
       try { if let v = _storage._partialRestore {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 8)
       } }()
+      if !_storage._leavingNonVoters.isEmpty {
+        try visitor.visitPackedUInt64Field(value: _storage._leavingNonVoters, fieldNumber: 9)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -3926,6 +3972,7 @@ nonisolated extension ProtoPlacementRecordRow: SwiftProtobuf.Message, SwiftProto
         if _storage._generation != rhs_storage._generation {return false}
         if _storage._restoration != rhs_storage._restoration {return false}
         if _storage._partialRestore != rhs_storage._partialRestore {return false}
+        if _storage._leavingNonVoters != rhs_storage._leavingNonVoters {return false}
         return true
       }
       if !storagesAreEqual {return false}
@@ -8984,7 +9031,7 @@ nonisolated extension ProtoDepartureRow: SwiftProtobuf.Message, SwiftProtobuf._M
 
 nonisolated extension ProtoGroupRow: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".GroupRow"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}placement\0\u{1}replicas\0\u{1}version\0\u{1}previous\0\u{1}departures\0\u{1}founder\0\u{3}founding_term\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}placement\0\u{1}replicas\0\u{1}version\0\u{1}previous\0\u{1}departures\0\u{1}founder\0\u{3}founding_term\0\u{3}non_voters\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -9000,6 +9047,7 @@ nonisolated extension ProtoGroupRow: SwiftProtobuf.Message, SwiftProtobuf._Messa
       case 6: try { try decoder.decodeRepeatedMessageField(value: &self.departures) }()
       case 7: try { try decoder.decodeSingularUInt64Field(value: &self.founder) }()
       case 8: try { try decoder.decodeSingularUInt64Field(value: &self.foundingTerm) }()
+      case 9: try { try decoder.decodeRepeatedUInt64Field(value: &self.nonVoters) }()
       default: break
       }
     }
@@ -9030,6 +9078,9 @@ nonisolated extension ProtoGroupRow: SwiftProtobuf.Message, SwiftProtobuf._Messa
     if self.foundingTerm != 0 {
       try visitor.visitSingularUInt64Field(value: self.foundingTerm, fieldNumber: 8)
     }
+    if !self.nonVoters.isEmpty {
+      try visitor.visitPackedUInt64Field(value: self.nonVoters, fieldNumber: 9)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -9042,6 +9093,7 @@ nonisolated extension ProtoGroupRow: SwiftProtobuf.Message, SwiftProtobuf._Messa
     if lhs.departures != rhs.departures {return false}
     if lhs.founder != rhs.founder {return false}
     if lhs.foundingTerm != rhs.foundingTerm {return false}
+    if lhs.nonVoters != rhs.nonVoters {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -9164,7 +9216,7 @@ nonisolated extension ProtoClusterRow: SwiftProtobuf.Message, SwiftProtobuf._Mes
 
 nonisolated extension ProtoDirectoryCommandRow: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".DirectoryCommandRow"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}header\0\u{1}bootstrap\0\u{3}register_node\0\u{3}renew_node\0\u{3}put_region\0\u{3}put_placement\0\u{3}put_group\0\u{3}set_group_replicas\0\u{3}remove_node\0\u{3}raise_feature_level\0\u{3}set_operators\0\u{3}put_policy\0\u{3}delete_policy\0\u{3}announce_node\0\u{3}assign_endpoints\0\u{3}set_voters\0\u{3}settle_group\0\u{3}confirm_wipe\0\u{3}abandon_node\0\u{3}remove_placement\0\u{2}\u{14}revoke\0\u{1}unrevoke\0\u{3}claim_group\0\u{3}restore_federation\0\u{3}restore_policy\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}header\0\u{1}bootstrap\0\u{3}register_node\0\u{3}renew_node\0\u{3}put_region\0\u{3}put_placement\0\u{3}put_group\0\u{3}set_group_replicas\0\u{3}remove_node\0\u{3}raise_feature_level\0\u{3}set_operators\0\u{3}put_policy\0\u{3}delete_policy\0\u{3}announce_node\0\u{3}assign_endpoints\0\u{3}set_voters\0\u{3}settle_group\0\u{3}confirm_wipe\0\u{3}abandon_node\0\u{3}remove_placement\0\u{2}\u{14}revoke\0\u{1}unrevoke\0\u{3}claim_group\0\u{3}restore_federation\0\u{3}restore_policy\0\u{3}set_group_holders\0")
 
   fileprivate class _StorageClass {
     var _header: ProtoHeaderRow? = nil
@@ -9487,6 +9539,19 @@ nonisolated extension ProtoDirectoryCommandRow: SwiftProtobuf.Message, SwiftProt
             _storage._body = .restorePolicy(v)
           }
         }()
+        case 45: try {
+          var v: ProtoDirectoryCommandRow.SetGroupHolders?
+          var hadOneofValue = false
+          if let current = _storage._body {
+            hadOneofValue = true
+            if case .setGroupHolders(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._body = .setGroupHolders(v)
+          }
+        }()
         default: break
         }
       }
@@ -9599,6 +9664,10 @@ nonisolated extension ProtoDirectoryCommandRow: SwiftProtobuf.Message, SwiftProt
         guard case .restorePolicy(let v)? = _storage._body else { preconditionFailure() }
         try visitor.visitSingularMessageField(value: v, fieldNumber: 44)
       }()
+      case .setGroupHolders?: try {
+        guard case .setGroupHolders(let v)? = _storage._body else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 45)
+      }()
       case nil: break
       }
     }
@@ -9696,6 +9765,46 @@ nonisolated extension ProtoDirectoryCommandRow.SetGroupReplicas: SwiftProtobuf.M
   package static func ==(lhs: ProtoDirectoryCommandRow.SetGroupReplicas, rhs: ProtoDirectoryCommandRow.SetGroupReplicas) -> Bool {
     if lhs.id != rhs.id {return false}
     if lhs.replicas != rhs.replicas {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension ProtoDirectoryCommandRow.SetGroupHolders: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = ProtoDirectoryCommandRow.protoMessageName + ".SetGroupHolders"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}voters\0\u{3}non_voters\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularUInt64Field(value: &self.id) }()
+      case 2: try { try decoder.decodeRepeatedUInt64Field(value: &self.voters) }()
+      case 3: try { try decoder.decodeRepeatedUInt64Field(value: &self.nonVoters) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if self.id != 0 {
+      try visitor.visitSingularUInt64Field(value: self.id, fieldNumber: 1)
+    }
+    if !self.voters.isEmpty {
+      try visitor.visitPackedUInt64Field(value: self.voters, fieldNumber: 2)
+    }
+    if !self.nonVoters.isEmpty {
+      try visitor.visitPackedUInt64Field(value: self.nonVoters, fieldNumber: 3)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: ProtoDirectoryCommandRow.SetGroupHolders, rhs: ProtoDirectoryCommandRow.SetGroupHolders) -> Bool {
+    if lhs.id != rhs.id {return false}
+    if lhs.voters != rhs.voters {return false}
+    if lhs.nonVoters != rhs.nonVoters {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -212,7 +212,7 @@ package nonisolated struct Claviger_V1_Placement: Sendable {
 
   package var jurisdictions: [String] = []
 
-  /// Names of the nodes that may serve its keys.
+  /// Names of the nodes that may serve its keys: the voters, then the non-voters that have the epoch keys in use.
   package var holders: [String] = []
 
   /// The node that leads, as last known; a hint.
@@ -241,6 +241,9 @@ package nonisolated struct Claviger_V1_Placement: Sendable {
   /// force. Another node answers with that of the topology, which is looser while it waits for approval. Empty from nodes
   /// before 0.3.
   package var servePlaintextAt: [String] = []
+
+  /// All nodes that are assigned to hold it without a vote, whether they can serve or not.
+  package var nonVoters: [String] = []
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -1037,7 +1040,7 @@ nonisolated extension Claviger_V1_Node: SwiftProtobuf.Message, SwiftProtobuf._Me
 
 nonisolated extension Claviger_V1_Placement: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".Placement"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}jurisdictions\0\u{1}holders\0\u{1}leader\0\u{3}preferred_region\0\u{1}replicas\0\u{1}group\0\u{3}maximum_staleness_milliseconds\0\u{1}wiping\0\u{1}wiped\0\u{1}abandoned\0\u{1}survive\0\u{3}serve_plaintext_at\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}jurisdictions\0\u{1}holders\0\u{1}leader\0\u{3}preferred_region\0\u{1}replicas\0\u{1}group\0\u{3}maximum_staleness_milliseconds\0\u{1}wiping\0\u{1}wiped\0\u{1}abandoned\0\u{1}survive\0\u{3}serve_plaintext_at\0\u{3}non_voters\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1058,6 +1061,7 @@ nonisolated extension Claviger_V1_Placement: SwiftProtobuf.Message, SwiftProtobu
       case 11: try { try decoder.decodeRepeatedStringField(value: &self.abandoned) }()
       case 12: try { try decoder.decodeSingularStringField(value: &self.survive) }()
       case 13: try { try decoder.decodeRepeatedStringField(value: &self.servePlaintextAt) }()
+      case 14: try { try decoder.decodeRepeatedStringField(value: &self.nonVoters) }()
       default: break
       }
     }
@@ -1103,6 +1107,9 @@ nonisolated extension Claviger_V1_Placement: SwiftProtobuf.Message, SwiftProtobu
     if !self.servePlaintextAt.isEmpty {
       try visitor.visitRepeatedStringField(value: self.servePlaintextAt, fieldNumber: 13)
     }
+    if !self.nonVoters.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.nonVoters, fieldNumber: 14)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1120,6 +1127,7 @@ nonisolated extension Claviger_V1_Placement: SwiftProtobuf.Message, SwiftProtobu
     if lhs.abandoned != rhs.abandoned {return false}
     if lhs.survive != rhs.survive {return false}
     if lhs.servePlaintextAt != rhs.servePlaintextAt {return false}
+    if lhs.nonVoters != rhs.nonVoters {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
