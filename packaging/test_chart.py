@@ -246,6 +246,11 @@ class Proxies(unittest.TestCase):
         required = gateway["affinity"]["nodeAffinity"]["requiredDuringSchedulingIgnoredDuringExecution"]
         self.assertEqual(required["nodeSelectorTerms"][0]["matchExpressions"][0]["values"], PROXY["regions"])
 
+    def test_a_gateway_takes_a_balance(self) -> None:
+        gateway = pod(render("Deployment", {"proxies": [PROXY | {"balance": "all"}]})["claviger-proxy-eu"])
+        self.assertIn("--balance=all", gateway["containers"][0]["args"])
+        self.assertIn("balance", helm({"proxies": [PROXY | {"balance": "some"}]}).stderr)
+
     def test_gateways_that_cannot_work_are_refused(self) -> None:
         for field in PROXY:
             with self.subTest(field):

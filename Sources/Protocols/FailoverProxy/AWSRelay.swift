@@ -14,6 +14,10 @@ struct AWSRelay: RelayedAPI {
         return .refuse(AWSError(.invalidSignature, message).response())
     }
 
+    func kind(of request: HTTPRequest) -> RequestKind {
+        RequestKind(awsTarget: request.headers.first(name: "x-amz-target") ?? "")
+    }
+
     func send(_ head: HTTPRequestHead, body: [UInt8], to node: Upstream) async throws -> HTTPResponse {
         try await node.send(head, body: body)
     }

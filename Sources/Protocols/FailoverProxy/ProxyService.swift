@@ -5,7 +5,8 @@ package import Logging
 import NIOCore
 import NIOHTTP1
 import NIOSSL
-import Transport
+import Synchronization
+package import Transport
 
 /// Sends each request to a holder of one placement, and to the next one if that fails. It has no credentials, and
 /// shows nodes no certificate, so a caller is never more than its own request proves.
@@ -16,23 +17,29 @@ package final class ProxyService: HTTPService {
 
     private let placement: String
     private let jurisdictions: [String]
+    private let balance: Balance
     private let nodes: [Upstream]
     private let aws: AWSRelay
     private let vault: VaultRelay
+    /// When a node last made a `RequestKind.change`.
+    private let changedAt = Mutex<ContinuousClock.Instant?>(nil)
 
     /// - Parameters:
     ///   - nodes: their HTTP ports, in the order of preference.
+    ///   - balance: over which of them the uses of keys are spread.
     ///   - authorities: a PEM file.
     ///   - jurisdictions: those of the proxy's machine. The placement must allow plaintext in all of them.
-    package init(placement: String, nodes: [HostPort], authorities: String, jurisdictions: [String], logger: Logger)
-        throws
-    {
+    package init(
+        placement: String, nodes: [HostPort], balance: Balance, authorities: String, jurisdictions: [String],
+        logger: Logger
+    ) throws {
         var configuration = TLSConfiguration.makeClientConfiguration()
         configuration.minimumTLSVersion = .tlsv13
         configuration.trustRoots = .certificates(try TLSCredentials.authorities(inFile: authorities))
         let tls = try NIOSSLContext(configuration: configuration)
         self.placement = placement
         self.jurisdictions = jurisdictions
+        self.balance = balance
         self.nodes = nodes.map { Upstream($0, placement: placement, tls: tls, logger: logger) }
         aws = AWSRelay(placement: placement)
         vault = VaultRelay(placement: placement)
@@ -96,7 +103,8 @@ package final class ProxyService: HTTPService {
         defer { withExtendedLifetime(request) {} }
         let head = Self.head(of: request)
         let body = [UInt8](buffer: request.body)
-        var choice = NodeChoice()
+        let kind = api.kind(of: request)
+        var choice = choiceOfNodes(for: kind)
         var waited = Duration.zero
         var lastFailure: HTTPResponse?
         while waited < Self.grace, !Task.isCancelled, objection == nil {
@@ -106,6 +114,7 @@ package final class ProxyService: HTTPService {
                 continue
             }
             guard let response = try? await api.send(head, body: body, to: nodes[index]) else { continue }
+            if kind == .change, response.status == .ok { changedAt.withLock { $0 = ContinuousClock.now } }
             let isFinal = response.headers.contains(name: VaultWire.finalHeader)
             guard response.status.code >= 500, !isFinal else { return response }
             lastFailure = response
@@ -113,6 +122,12 @@ package final class ProxyService: HTTPService {
         // A node's own answer tells the cause, and has the id of its audit record.
         lastFailure?.status = .serviceUnavailable
         return lastFailure ?? api.unavailable(objection ?? noNodeLeft)
+    }
+
+    private func choiceOfNodes(for kind: RequestKind) -> NodeChoice {
+        guard kind == .use, balance != .first else { return NodeChoice() }
+        let latest = changedAt.withLock { $0 }
+        return NodeChoice(balance, over: nodes.map { $0.load(changedAt: latest) })
     }
 
     private var noNodeLeft: String { "No node serves placement \(placement) now. The proxy's log says why." }

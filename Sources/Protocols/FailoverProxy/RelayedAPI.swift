@@ -6,6 +6,8 @@ protocol RelayedAPI: Sendable {
     /// Refuses a request for another placement, and limits the body of any other.
     func screen(_ request: HTTPRequest) -> HTTPScreening
 
+    func kind(of request: HTTPRequest) -> RequestKind
+
     /// Makes one attempt at one node. Throws if the node does not answer.
     func send(_ head: HTTPRequestHead, body: [UInt8], to node: Upstream) async throws -> HTTPResponse
 

@@ -36,6 +36,8 @@ final class Upstream: Sendable {
     private let calls: HTTPConnections
     private let checks: HTTPConnections
     private let latest = Mutex<Condition?>(nil)
+    /// The node has every write that was acknowledged before this time.
+    private let confirmedAt = Mutex<ContinuousClock.Instant?>(nil)
     private let attempts = Mutex<Set<Task<HTTPAnswer, any Error>>>([])
 
     init(_ address: HostPort, placement: String, tls: NIOSSLContext, logger: Logger) {
@@ -50,6 +52,14 @@ final class Upstream: Sendable {
     /// Nil unless the node has passed its last check.
     var health: HolderHealth? {
         if case .serving(let health) = latest.withLock({ $0 }) { health } else { nil }
+    }
+
+    /// - Parameter changedAt: when the last `RequestKind.change` was answered; nil if there was none.
+    func load(changedAt: ContinuousClock.Instant?) -> NodeChoice.Node {
+        var hasLatestChange = true
+        if let changedAt { hasLatestChange = confirmedAt.withLock { $0 ?? changedAt } > changedAt }
+        return NodeChoice.Node(
+            health: health, callsInFlight: attempts.withLock { $0.count }, hasLatestChange: hasLatestChange)
     }
 
     /// Throws if the connection breaks, or if the node falls silent before it answers.
@@ -93,12 +103,16 @@ final class Upstream: Sendable {
 
     private func ask() async -> Condition {
         let head = HTTPRequestHead(version: .http1_1, method: .GET, uri: healthPath, headers: ["host": "\(address)"])
+        let asked = ContinuousClock.now
         do {
             let answer = try await checks.exchange(head, body: [], limit: 4096)
             guard let health = HolderHealth(head: answer.head, body: answer.body) else {
                 let advice = "check the placement's name, that the node holds it, and `claviger doctor`"
                 return .unavailable(reason: "\(healthPath) returns \(answer.head.status.code): \(advice)")
             }
+            // The node took the age after it was asked, and has rounded it down.
+            let age = Duration.milliseconds(UInt32(clamping: health.ageMilliseconds)) + .milliseconds(1)
+            confirmedAt.withLock { $0 = asked - age }
             return .serving(health)
         } catch is NIOSSLExtraError {
             return .unavailable(

@@ -19,6 +19,8 @@ final class VaultRelay: RelayedAPI {
         return .readBody(maximumBytes: VaultWire.maximumBodyBytes)
     }
 
+    func kind(of request: HTTPRequest) -> RequestKind { RequestKind(vaultMethod: request.method, path: request.path) }
+
     func send(_ head: HTTPRequestHead, body: [UInt8], to node: Upstream) async throws -> HTTPResponse {
         var head = head
         head.headers.replaceOrAdd(name: VaultWire.proxyHeader, value: placement)

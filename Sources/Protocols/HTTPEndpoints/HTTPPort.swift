@@ -45,6 +45,7 @@ package struct HTTPPort: HTTPService {
         guard let name = try? PlacementName(text), let runtime = core.placements[name], serves(name),
             let age = runtime.age(now: monotonicNow()), let rule = runtime.view.placement?.placement
         else { return nil }
-        return HolderHealth(ageMilliseconds: age / 1_000_000, plaintextJurisdictions: rule.servePlaintextAt)
+        return HolderHealth(
+            ageMilliseconds: age / 1_000_000, plaintextJurisdictions: rule.servePlaintextAt, region: core.region.name)
     }
 }

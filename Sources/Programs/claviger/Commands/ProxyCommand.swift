@@ -19,8 +19,9 @@ struct ProxyCommand: AsyncParsableCommand {
         abstract: "Gives clients of the AWS KMS and Vault APIs one URL that survives the loss of a region.",
         discussion: """
             The proxy holds no credentials. It sends each request to the first node that serves the placement, and \
-            to the next one if that fails. On a loopback address it takes plain HTTP. On any other address it \
-            requires --certificate and --jurisdiction.
+            to the next one if that fails. It spreads the uses of keys over the nodes of that node's region, but no \
+            reads of secrets. On a loopback address it takes plain HTTP. On any other address it requires \
+            --certificate and --jurisdiction.
 
             Example:
               claviger proxy eu --listen 127.0.0.1:7700 --ca ca.pem --node a.example:7701 b.example:7701
@@ -53,6 +54,11 @@ struct ProxyCommand: AsyncParsableCommand {
     @Option(help: ArgumentHelp("A jurisdiction that this machine is under. Repeat it for each.", valueName: "name"))
     var jurisdiction: [String] = []
 
+    @Option(
+        help: ArgumentHelp(
+            "Which nodes share the uses of keys. Each node counts rate limits by itself.", valueName: "nodes"))
+    var balance = Balance.region
+
     func validate() throws {
         guard NameRules.isName(placement) else {
             throw ValidationError("the argument is the name of a placement, such as eu")
@@ -77,7 +83,8 @@ struct ProxyCommand: AsyncParsableCommand {
         let logger = Logger(label: "proxy")
         let shown = try certificate.map(ServerCertificate.init(directory:))
         let service = try ProxyService(
-            placement: placement, nodes: node, authorities: authorities, jurisdictions: jurisdiction, logger: logger)
+            placement: placement, nodes: node, balance: balance, authorities: authorities, jurisdictions: jurisdiction,
+            logger: logger)
         let serving = await service.checkNodes()
         if let objection = service.objection { throw CommandFailure(objection) }
         let server = try makeServer(service, showing: shown)
@@ -126,3 +133,5 @@ struct ProxyCommand: AsyncParsableCommand {
         }
     }
 }
+
+extension Balance: ExpressibleByArgument {}

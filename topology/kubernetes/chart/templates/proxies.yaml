@@ -66,6 +66,9 @@ spec:
             - --listen=0.0.0.0:7700
             - --ca=/etc/claviger/authority/ca.pem
             - --certificate=/etc/claviger/certificate
+            {{- with .balance }}
+            - --balance={{ . }}
+            {{- end }}
             {{- range .jurisdictions }}
             - {{ printf "--jurisdiction=%s" . | quote }}
             {{- end }}
