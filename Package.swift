@@ -635,7 +635,7 @@ let package = Package(
             name: "AWSKMSTests",
             dependencies: [
                 "AWSKMS", "FailoverProxy", "HTTPEndpoints", "HTTPFormats", "KeyModel", "Serving", "StrictJSON",
-                nioHTTP1,
+                "HTTPServer", "Transport", nioHTTP1,
             ]),
         .testTarget(name: "VaultAPITests", dependencies: ["HTTPFormats", "KeyModel", "VaultAPI", nioHTTP1]),
         .testTarget(name: "ConsoleServerTests", dependencies: ["ClientAPI", "ConsoleServer", protobuf]),

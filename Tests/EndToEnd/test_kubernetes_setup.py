@@ -62,6 +62,7 @@ def test_the_files_fit_together(machine: Federation) -> None:
     reading = read(machine, "apiserver/read-only-configuration.yaml")["resources"]
     assert [entry["providers"][::-1] for entry in reading] == [entry["providers"] for entry in entries]
     assert (len(plugin["endpoints"]), plugin["regions"], plugin["allowedUIDs"]) == (6, ["us"], [1000])
+    assert plugin["balance"] == "region"
     policy = read(machine, f"policy-{report['providers'][1]['socketName']}.yaml")
     assert [statement["keys"] for statement in policy["statements"]] == [{"tenant": "null", "name": "y"}] * 2
     (container,) = read(machine, "claviger-kms-plugin.pod.yaml")["spec"]["containers"]

@@ -121,6 +121,19 @@ def test_each_socket_follows_its_own_key(site: Site) -> None:
     assert "serving path=" + f"{site.path('second')} socket=second" in site.server.log.read_text(encoding="utf-8")
 
 
+def test_a_socket_with_a_balance_spreads_its_calls(site: Site) -> None:
+    site.sockets[0]["balance"] = "all"
+    site.key("create", "first")
+    site.start()
+    site.await_state("first", "ok")
+    for _ in range(40):
+        site.call("first", "Encrypt", plaintext=b"seed")
+    found = site.federation.claviger(
+        "audit", "search", "eu", "--principal", site.principal, "--action", "encrypt", "--format", "json"
+    )
+    assert len({json.loads(line)["log"] for line in found.text.splitlines()}) == 3
+
+
 def test_the_metrics_show_calls_versions_and_certificates(site: Site) -> None:
     site.key("create", "first")
     site.start()

@@ -48,6 +48,15 @@ def lease_ends(context: Context) -> str:
     return output.conclude(totals[0], is_good=int(totals[1]) > 0 and int(totals[2]) == 0)
 
 
+def balance(context: Context) -> str:
+    output = context.run([BUILD / "claviger-bench", "balance"])
+    even = output.require(r"region +- +(\S+) +(\S+) +(\S+)")
+    slowed = output.require(r"region +(eu-\d) +(\S+) +(\S+) +(\S+)")
+    figure = f"shares {', '.join(even.groups())}; with {slowed[1]} slowed {', '.join(slowed.groups()[1:])}"
+    # The benchmark has the limits, and its exit status says whether they were kept.
+    return output.conclude(figure, is_good=True)
+
+
 def first_seed(fingerprint: str) -> int:
     return _LOWEST_SEED + int(fingerprint, 16) % _SEED_RANGE
 

@@ -30,6 +30,7 @@ import YAMLGuard
         #expect(found.endpoints.map(\.port) == [7201, 7202])
         #expect(found.trustDomain == "claviger.local")
         #expect(found.statusRefresh == .seconds(2))
+        #expect(found.balance == .first)
         #expect(found.allowedUsers == nil)
         #expect(file.logLevel == .info)
     }
@@ -42,6 +43,7 @@ import YAMLGuard
                 socketOwner: 0
                 socketGroup: 12
                 regions: [eu-west, eu-central]
+                balance: region
                 trustDomain: keys.example
                 statusRefresh: 500ms
                 proofInterval: 1m
@@ -53,6 +55,7 @@ import YAMLGuard
         #expect(found.socket.owner == 0)
         #expect(found.socket.group == 12)
         #expect(found.regions == ["eu-west", "eu-central"])
+        #expect(found.balance == .region)
         #expect(found.trustDomain == "keys.example")
         #expect(found.statusRefresh == .milliseconds(500))
         #expect(found.proofInterval == .seconds(60))
@@ -66,7 +69,7 @@ import YAMLGuard
         ("socketOwner: root", "number"), ("socketOwner: 4294967295", "number"), ("regions: eu-west", "list"),
         ("regions: [a, a]", "twice"), ("statusRefresh: 2", "duration"), ("statusRefresh: 1ms", "duration"),
         ("proofInterval: 99999999999999999999s", "duration"), ("allowedUIDs: []", "is empty; omit the field"),
-        ("allowedUIDs: [-1]", "number"),
+        ("allowedUIDs: [-1]", "number"), ("balance: regions", "balance: 'regions' is not a known value"),
         ("logLevel: loud", "not one of"), ("key: a/b/c", "duplicate"), ("trustDomain: ''", "empty"), ("a: [", "line"),
     ])
     func `a wrong line is refused in one sentence that names it`(line: String, expected: String) {

@@ -11,7 +11,7 @@ final class FakeNode: UnaryService {
 
     let name: String
     let region: String
-    static let keyMethods = KeyMethod.all + [SecretMethod.putSecret.path]
+    static let keyMethods = KeyMethod.all + [SecretMethod.putSecret.path, SecretMethod.getSecret.path]
 
     let methods = FakeNode.keyMethods + FederationMethod.all
     let mood = Mutex(Mood.good)
@@ -76,6 +76,7 @@ final class FakeNode: UnaryService {
             item.result.keyVersion = 7
             answer(call, Claviger_V1_EncryptBatchResponse.with { $0.items = [item] })
         case SecretMethod.putSecret.path: answer(call, Claviger_V1_PutSecretResponse.with { $0.version.number = 7 })
+        case SecretMethod.getSecret.path: answer(call, Claviger_V1_GetSecretResponse())
         case KeyMethod.createKey:
             var reply = Claviger_V1_KeyResponse()
             reply.key.name = name
@@ -114,10 +115,11 @@ final class FakeFederation: Sendable {
     private let authority: TestAuthority
     private let clients = Mutex<[FailoverClient]>([])
 
-    init() async throws {
+    /// - Parameter regions: that of each node.
+    init(regions: [String] = ["r-eu-1", "r-eu-2", "r-eu-3", "r-us-1"]) async throws {
         authority = try TestAuthority()
         let names = ["eu-1", "eu-2", "eu-3", "us-1"]
-        nodes = names.map { FakeNode(name: $0, region: "r-\($0)") }
+        nodes = zip(names, regions).map { FakeNode(name: $0, region: $1) }
         var servers: [UnaryServer] = []
         var endpoints: [ClientEndpoint] = []
         for node in nodes {
