@@ -39,25 +39,27 @@ def servers_after(call, site, principal):
     return servers(site, principal, "encrypt")
 
 
+def check_spreading(site, options, expected):
+    with site.proxy(options) as url:
+        vault = site.caller().at(url)
+        vault.post("transit/keys/orders").ok()
+        vault.post("secret/data/db", {"data": {"password": "x"}}).ok()
+
+        def encrypt_and_read():
+            vault.post("transit/encrypt/orders", PLAINTEXT).ok()
+            vault.get("secret/data/db").ok()
+
+        wait_for(f"{expected} serve", lambda: servers_after(encrypt_and_read, site, vault.principal) == expected)
+        assert servers(site, vault.principal, "readSecret") == {"eu-west"}
+
+
 def test_the_proxy_spreads_transit_as_told_and_no_reads_of_secrets(site):
-    for options, expected in (("--balance first", {"eu-west"}), ("", NEAR), ("--balance all", set(HOLDERS))):
-        with site.proxy(options) as url:
-            vault = site.caller().at(url)
-            vault.post("transit/keys/orders").ok()
-            vault.post("secret/data/db", {"data": {"password": "x"}}).ok()
-
-            def encrypt_and_read(vault=vault):
-                vault.post("transit/encrypt/orders", PLAINTEXT).ok()
-                vault.get("secret/data/db").ok()
-
-            wait_for(
-                f"the calls are at {expected}",
-                lambda vault=vault, expected=expected: servers_after(encrypt_and_read, site, vault.principal) == expected,
-            )
-            assert servers(site, vault.principal, "readSecret") == {"eu-west"}
-
+    check_spreading(site, "--balance first", {"eu-west"})
+    check_spreading(site, "", NEAR)
+    check_spreading(site, "--balance all", set(HOLDERS))
     refusal = site.claviger(site.proxy_line(site.federation.ports.reserve(), "--balance some"), check=False)
-    assert refusal.status == 2
+    assert refusal.code == 2
+    assert "--balance" in refusal.stderr
 
 
 def test_an_aws_client_sees_its_changes_although_its_calls_are_spread(site):

@@ -11,7 +11,8 @@ struct ClavigerBench: AsyncParsableCommand {
         version: ProgramVersion.line(of: "claviger-bench"),
         subcommands: [
             CryptoCommand.self, WritesCommand.self, FailoverCommand.self, KillLoopCommand.self, HostileCommand.self,
-            FairnessCommand.self, BalanceCommand.self, TurnoverCommand.self, RestoreCommand.self, IdleCommand.self, KeysCommand.self,
+            FairnessCommand.self, BalanceCommand.self, TurnoverCommand.self, RestoreCommand.self, IdleCommand.self,
+            KeysCommand.self,
             CoresCommand.self, SecretsCommand.self, KMIPCommand.self,
         ])
 

@@ -72,7 +72,8 @@ struct ProxySpreadingTests {
     }
 
     @Test(arguments: [
-        "secret/data/db", "secret/data/encrypt/db", "encrypt/data/db", "secret/metadata/sign", "transit/keys/hmac/rotate",
+        "secret/data/db", "secret/data/encrypt/db", "encrypt/data/db", "secret/metadata/sign",
+        "transit/keys/hmac/rotate",
         "sys/wrapping/unwrap", "sys/mounts/sign", "auth/approle/role/verify", "database/creds/shop", "",
     ])
     func `no other path of Vault is spread, whatever its names are`(path: String) {

@@ -20,7 +20,8 @@ import Transport
 
     @Test func `a region keeps its calls while one of its servers is ready`() {
         #expect(Balance.region.order(of: [server("a", nil), server("b"), server("a", 9)]) == [2, 1])
-        #expect(Balance.region.order(of: [server("a", nil), server("b", 9), server("c"), server("b", 1)]) == [3, 1, 2])
+        #expect(
+            Balance.region.order(of: [server("a", nil), server("b", 9), server("c"), server("b", 1)]) == [3, 1, 2])
     }
 
     @Test func `servers of unknown regions share nothing`() {

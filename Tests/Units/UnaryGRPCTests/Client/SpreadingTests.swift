@@ -71,7 +71,6 @@ import Transport
 
     @Test func `a second holder is asked beside a silent one`() async throws {
         let client = try await connect(.region, hedgeDelay: .milliseconds(20))
-        try await encrypt(1, with: client)
         federation.set(2, .silent)
         let calls = try await encrypt(50, with: client)
         #expect(calls[2] > 0)
