@@ -76,6 +76,7 @@ let package = Package(
         .target(name: "Files"),
         .target(name: "TimeFormats"),
         .target(name: "TTLV"),
+        .target(name: "TraceContext", dependencies: ["Bytes"]),
         .target(name: "StrictJSON", dependencies: ["Bytes"]),
         .target(name: "RequestSigning", dependencies: ["Bytes", "TimeFormats", crypto]),
         .target(name: "HTTPClient", dependencies: ["Addressing", "Transport", nio, nioHTTP1, nioPosix, nioSSL]),
@@ -83,12 +84,13 @@ let package = Package(
         .target(name: "SQLite", dependencies: ["CSQLite"]),
         .target(
             name: "Transport", dependencies: ["Addressing", "Files", "TimeFormats", nio, nioPosix, nioSSL, nioTLS]),
-        .target(name: "HTTPServer", dependencies: ["Addressing", "Transport", nio, nioHTTP1, deque]),
+        .target(name: "HTTPServer", dependencies: ["Addressing", "Transport", nio, nioHTTP1, deque, "TraceContext"]),
         .target(name: "MetricsPort", dependencies: ["Addressing", "HTTPServer", nio, nioHTTP1]),
         .target(
             name: "UnaryGRPC",
             dependencies: [
                 "Bytes", "Addressing", "Transport", nio, nioPosix, nioHTTP2, nioHPACK, nioSSL, nioTLS, deque,
+                "TraceContext",
             ]),
 
         // 1: pure models, public messages, telemetry
@@ -98,6 +100,7 @@ let package = Package(
             name: "ClientAPI",
             dependencies: [
                 "Sovereignty", "Addressing", "Files", "StrictJSON", "Transport", "UnaryGRPC", nio, nioPosix, protobuf,
+                "TraceContext",
             ],
             exclude: ["Protos"]),
         .target(name: "EtcdAPI", dependencies: [protobuf], exclude: ["Protos"]),
@@ -122,7 +125,7 @@ let package = Package(
             name: "AuditFormats",
             dependencies: [
                 "Addressing", "Bytes", "Files", "KeyCrypto", "KeyModel", "Sovereignty", "Telemetry", "YAMLGuard",
-                crypto,
+                crypto, "TraceContext",
             ]),
         .target(
             name: "Backup",
@@ -172,7 +175,7 @@ let package = Package(
             name: "ServiceCore",
             dependencies: [
                 "Audit", "Bytes", "Cluster", "KeyCrypto", "KeyModel", "KeyReplication", "Peering", "Raft", "Storage",
-                "Telemetry", deque,
+                "Telemetry", deque, "TraceContext",
             ]),
         .target(
             name: "EpochOperations",
@@ -304,7 +307,7 @@ let package = Package(
             dependencies: [
                 "KeyModel", "ServiceCore", "Serving", nio,
                 "AccessOperations", "Addressing", "Cluster", "Identity", "KeyReplication", "Telemetry", "Transport",
-                "TTLV", "Bytes", "KeyCrypto", "KeyOperations",
+                "TTLV", "Bytes", "KeyCrypto", "KeyOperations", "TraceContext",
             ]),
         .target(
             name: "FailoverProxy",
@@ -322,7 +325,7 @@ let package = Package(
             name: "KubernetesKMS",
             dependencies: [
                 "Bytes", "Sovereignty", "Addressing", "Files", "Transport", "UnaryGRPC", "ClientAPI", "Telemetry",
-                "YAMLGuard", "TimeFormats", "MetricsPort", nio, nioPosix, protobuf, crypto, logging,
+                "YAMLGuard", "TimeFormats", "MetricsPort", nio, nioPosix, protobuf, crypto, logging, "TraceContext",
             ],
             exclude: ["Protos"]),
         .target(name: "KubernetesSetup", dependencies: ["Addressing", "Bytes", "Sovereignty", "Topology", crypto]),
@@ -357,7 +360,7 @@ let package = Package(
             dependencies: [
                 "AuditFormats", "Backup", "Bytes", "ClientAPI", "Compliance", "Files", "Identity", "KeyModel",
                 "ProgramSupport", "Sovereignty", "TimeFormats", "Topology", "Verification", "YAMLGuard", arguments, nio,
-                "KeyFormats", asn1, crypto, x509,
+                "KeyFormats", asn1, crypto, x509, "TraceContext",
             ]),
         .target(name: "CConsoleFiles", exclude: ["Web"]),
         .target(
@@ -365,7 +368,7 @@ let package = Package(
             dependencies: [
                 "Addressing", "Administration", "AuditFormats", "Bytes", "CConsoleFiles", "ClientAPI", "Compliance",
                 "HTTPServer", "Identity", "KeyModel", "Sovereignty", "StrictJSON", "Verification", arguments, crypto,
-                nio, nioHTTP1, nioPosix,
+                nio, nioHTTP1, nioPosix, "TraceContext",
             ]),
         // Its hosts get no Swift runtime, no library but libc, and no symbol but the standard's.
         .target(
@@ -398,7 +401,9 @@ let package = Package(
         // Other packages depend on it, so neither it nor what it stands on may have unsafe flags.
         .target(
             name: "ClavigerClient",
-            dependencies: ["Addressing", "Transport", "ClientAPI", "ClientSigning", "StreamEncryption", nio]),
+            dependencies: [
+                "Addressing", "Transport", "ClientAPI", "ClientSigning", "StreamEncryption", nio, "TraceContext",
+            ]),
 
         .target(
             name: "FederationHarness",
@@ -433,7 +438,7 @@ let package = Package(
                 "VaultMigration", "LeaseOperations", nioEmbedded, "KubernetesRewrite", "KubernetesStorage",
                 asn1,
                 "KMIPClient", "TTLV", "KMIP",
-                "NodeEndpoints",
+                "NodeEndpoints", "TraceContext",
             ]),
 
         .target(
@@ -469,7 +474,7 @@ let package = Package(
                 "Signer", "KeyCrypto", "SealControl", "AuditFormats", "Backup", "Compliance", "KeyModel",
                 "ObjectStorage", "HTTPClient", "YAMLGuard", "KeyFormats", "ClientSigning", "StreamEncryption",
                 "FailoverProxy", "HTTPServer", "StrictJSON", "TimeFormats", "CPlatform", "VaultMigration", nio,
-                protobuf, logging, arguments, asn1, nioPosix, nioSSL, nioHTTP1,
+                protobuf, logging, arguments, asn1, nioPosix, nioSSL, nioHTTP1, "TraceContext",
             ]),
         .executableTarget(
             name: "claviger-kms-plugin",
@@ -546,7 +551,8 @@ let package = Package(
             name: "SealingTests",
             dependencies: ["Addressing", "Files", "YAMLGuard", "KeyCrypto", "Sealing", "TestSupport"]),
         .testTarget(
-            name: "AuditTests", dependencies: ["KeyModel", "Telemetry", "Audit", "TestSupport", "KeyCrypto", "SQLite"]),
+            name: "AuditTests",
+            dependencies: ["KeyModel", "Telemetry", "Audit", "TestSupport", "KeyCrypto", "SQLite", "TraceContext"]),
         .testTarget(name: "BackupTests", dependencies: ["Backup", "KeyCrypto", "TestSupport"]),
         .testTarget(
             name: "ComplianceTests",
@@ -573,7 +579,7 @@ let package = Package(
             name: "UnaryGRPCTests",
             dependencies: [
                 "Transport", "UnaryGRPC", "ClientAPI", "TestSupport", nio, nioPosix, nioHTTP2, nioHPACK, nioSSL,
-                protobuf,
+                protobuf, "TraceContext",
             ],
             exclude: ["interop"]),
         .testTarget(
@@ -591,7 +597,7 @@ let package = Package(
                 "Cluster", "KeyReplication", "KeyOperations", "TestSupport", "Identity", "Compliance", "SQLite",
                 "Backup", "AccessOperations", "AuditOperations", "ComplianceOperations", "EpochOperations",
                 "FederationOperations", "LoginOperations", "RecoveryOperations", "ServiceCore", "InMemoryTables",
-                "DrillOperations", "LeaseOperations", "MountOperations", logging,
+                "DrillOperations", "LeaseOperations", "MountOperations", logging, "TraceContext",
             ]),
         .testTarget(
             name: "NodeEndpointsTests",
@@ -666,6 +672,7 @@ let rooms: KeyValuePairs = [
         "Addressing", "Bytes", "CPlatform", "CSQLite", "CYAML", "Files", "HTTPClient", "HTTPServer", "ObjectStorage",
         "ProgramSupport", "RequestSigning", "SQLite", "StrictJSON", "Telemetry", "TimeFormats", "Transport",
         "UnaryGRPC", "YAMLGuard", "MetricsPort", "TTLV", "KMIPClient", "CTLSChains", "CMariaDB", "CPostgreSQL",
+        "TraceContext",
     ],
     "Sources/Federation": ["Authority", "Identity", "LocalDeployment", "Sovereignty", "Topology", "Verification"],
     "Sources/Consensus": ["CRocksDB", "Cluster", "Peering", "Raft", "Storage", "Wire"],

@@ -48,6 +48,9 @@ struct GlobalOptions: ParsableArguments {
             valueName: "file"))
     var trust: String?
 
+    @Option(help: ArgumentHelp("A W3C traceparent for the audit records of the command's calls.", valueName: "value"))
+    var traceparent: String?
+
     @Option(help: "The output format: table or json.")
     var output: OutputFormat = .table
 }

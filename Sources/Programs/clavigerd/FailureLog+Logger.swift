@@ -12,6 +12,7 @@ extension FailureLog {
                 LogKey.errorReason: "\(entry.reason)",
             ]
             if !entry.requestID.isEmpty { metadata[LogKey.requestID] = "\(entry.requestID)" }
+            if let traceParent = entry.traceParent { metadata[LogKey.traceParent] = "\(traceParent)" }
             let level: Logger.Level =
                 switch entry.severity {
                 case .fault: .error

@@ -4,6 +4,7 @@ package import KeyOperations
 package import ServiceCore
 package import Serving
 import TTLV
+import TraceContext
 
 /// Serves KMIP 1.0 to 1.4 and 2.0. It answers each message in that message's version, and runs its batch items one
 /// after another, each as a call of its own.
@@ -70,7 +71,8 @@ package final class KMIPEndpoint: KMIPService {
                 return
             }
             let outcome = await run(
-                ItemCall(item, in: setting, after: identifiers, room: response.room), item, in: exchange)
+                ItemCall(item, in: setting, after: identifiers, room: response.room), item, in: exchange,
+                traceParent: request.traceParent)
             let hasSucceeded = response.add(outcome.map(\.payload), for: item)
             guard position + 1 < request.items.count, hasSucceeded || request.onError == .continue else { return }
             guard let operation = KMIPOperation(rawValue: item.operation) else { continue }
@@ -79,14 +81,14 @@ package final class KMIPEndpoint: KMIPService {
         }
     }
 
-    private func run(_ call: ItemCall, _ item: RequestMessage.Item, in exchange: KMIPExchange) async
-        -> Result<ItemCall.Answer, KMIPFailure>
-    {
+    private func run(
+        _ call: ItemCall, _ item: RequestMessage.Item, in exchange: KMIPExchange, traceParent: TraceParent?
+    ) async -> Result<ItemCall.Answer, KMIPFailure> {
         let known = operations[item.operation]
         do {
             let answer = try await exchange.run(
                 known?.served ?? other, recordedAs: known?.definition.action,
-                isSlow: known?.definition.operation == .createKeyPair
+                isSlow: known?.definition.operation == .createKeyPair, traceParent: traceParent
             ) { context throws(KMSError) in try await call.answer(in: context) }
             return .success(answer)
         } catch {

@@ -170,7 +170,7 @@ package final class CallRunner: Sendable {
             }
             result = .failure(recorded)
         } else if let error = result.failure, error.code == .auditUnavailable {
-            core.failures.report(error, during: job.operation.name, requestID: trail.context?.requestID ?? "")
+            core.failures.report(error, during: job.operation.name, in: trail.context)
         }
         job.operation.count(result.failure, since: started)
         return result
@@ -182,7 +182,7 @@ package final class CallRunner: Sendable {
     ) {
         let context = context ?? (try? call.callerContext())
         guard let context, let refused = call.refusedCall(effect: effect ?? "\(operation.name) refused") else {
-            core.failures.report(error, during: operation.name, requestID: context?.requestID ?? "")
+            core.failures.report(error, during: operation.name, in: context)
             return completion(error)
         }
         core.record(refused, with: error, in: context, completion: completion)

@@ -1,6 +1,7 @@
 import Addressing
 package import NIOCore
 package import NIOHTTP1
+package import TraceContext
 package import Transport
 
 /// A request as the client sent it. Nothing is decoded or normalized, because signatures cover the original text.
@@ -20,6 +21,9 @@ package struct HTTPRequest: Sendable {
     let allowsNextRequest: Bool
     /// A large body counts against the server's budget for as long as a copy of the request exists.
     var bodyShare: BodyBudget.Share?
+
+    /// The caller's trace. Nil if the header is absent, repeated or malformed, which is no error.
+    package var traceParent: TraceParent? { TraceParent(headerValues: headers[TraceParent.header]) }
 
     init(head: HTTPRequestHead, caller: HTTPCaller) {
         method = head.method

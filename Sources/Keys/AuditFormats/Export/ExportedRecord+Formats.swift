@@ -1,6 +1,7 @@
 import Addressing
 import Bytes
 import KeyModel
+import TraceContext
 
 extension ExportedRecord {
     /// An RFC 5424 message of the facility `log audit` whose text is the JSON line. It has no structured data, which
@@ -34,9 +35,11 @@ extension ExportedRecord {
         // Unknown, Success and Failure. A change whose outcome is unknown may have been made.
         let status = record.outcome == AuditOutcome(.outcomeUnknown) ? 0 : isDone ? 1 : 2
         let product: JSONText = ["name": "Claviger", "vendor_name": "Claviger"]
+        let traceID = record.traceParent.map { JSONText($0.traceID) }
         let metadata: JSONText = [
             "version": "1.3.0", "product": product, "log_name": JSONText(log), "sequence": JSONText(sequence),
             "uid": JSONText("\(log):\(sequence):\(record.time)"), "tenant_uid": JSONText(unlessEmpty: record.tenant),
+            "correlation_uid": traceID,
         ]
         let request = JSONText(unlessEmpty: record.requestID).map { id -> JSONText in ["uid": id] }
         let api: JSONText = ["operation": JSONText(record.action), "request": request]
@@ -77,7 +80,7 @@ extension ExportedRecord {
         [
             "decision": JSONText(record.decision.word), "rules": JSONText(record.rules.map { JSONText($0) }),
             "authentication": JSONText(record.authentication), "door": JSONText(record.door),
-            "change": record.change?.json, "partial": partialMark,
+            "change": record.change?.json, "partial": partialMark, "traceparent": traceParent,
             "contextDigest": JSONText(unlessEmpty: Hexadecimal.encode(record.contextDigest)),
             "bytesIn": JSONText(record.bytesIn), "bytesOut": JSONText(record.bytesOut),
             "latencyNanoseconds": JSONText(record.latencyNanoseconds),

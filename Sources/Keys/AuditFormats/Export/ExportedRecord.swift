@@ -1,6 +1,7 @@
 import Bytes
 import FoundationEssentials
 import Telemetry
+import TraceContext
 
 /// A record with the place that it has in the log of a node.
 package struct ExportedRecord: Hashable, Sendable {
@@ -35,7 +36,7 @@ package struct ExportedRecord: Hashable, Sendable {
             "keyName": JSONText(record.keyName), "keyID": JSONText(Hexadecimal.encode(record.keyID)),
             "keyVersion": JSONText(record.keyVersion), "principal": JSONText(record.principal),
             "authentication": JSONText(record.authentication), "source": JSONText(record.source),
-            "door": JSONText(record.door), "requestID": JSONText(record.requestID),
+            "door": JSONText(record.door), "requestID": JSONText(record.requestID), "traceparent": traceParent,
             "decision": JSONText(record.decision.word), "rules": JSONText(record.rules.map { JSONText($0) }),
             "outcome": JSONText(record.outcome.rawValue), "effect": JSONText(record.effect),
             "change": record.change?.json, "contextDigest": JSONText(Hexadecimal.encode(record.contextDigest)),
@@ -50,6 +51,9 @@ package struct ExportedRecord: Hashable, Sendable {
     /// Nil for a record of a complete export, which has no such field.
     var partialMark: JSONText? { isPartial ? JSONText(flag: true) : nil }
 
+    /// Nil for a record without a trace, which has no such field.
+    var traceParent: JSONText? { record.traceParent.map { JSONText($0.text) } }
+
     /// Nil unless the line is exactly what `json` makes: a key that was added or stands twice would show a reader
     /// something else than what is verified.
     package init?(json bytes: [UInt8]) {
@@ -58,8 +62,11 @@ package struct ExportedRecord: Hashable, Sendable {
         }
         self.init(log: line.log, sequence: line.sequence, record: record)
         isPartial = line.partial == true
+        // An exporter of 0.2 leaves the trace in `door`, which gives the same bytes.
+        var expected = record
+        expected.takeTraceParentFromDoor()
         // The codec cuts long fields, so what was appended to one would not be verified.
-        guard json.utf8.elementsEqual(bytes), stored.record == record else { return nil }
+        guard json.utf8.elementsEqual(bytes), stored.record == expected else { return nil }
     }
 }
 
@@ -73,6 +80,7 @@ private struct Line: Decodable {
     let rules: [String]
     let change: Change?
     let partial: Bool?
+    let traceparent: String?
     let bytesIn, bytesOut, latencyNanoseconds: UInt64
     let freshnessMilliseconds: UInt64?
 
@@ -93,6 +101,7 @@ private struct Line: Decodable {
         record.source = source
         record.door = door
         record.requestID = requestID
+        record.traceParent = traceparent.flatMap { TraceParent($0) }
         record.keyVersion = keyVersion
         record.rules = rules
         record.effect = effect

@@ -1,9 +1,12 @@
+import TraceContext
+
 /// Which records are wanted. An empty text, an empty list and a time of zero ask for nothing.
 package struct AuditFilter: Hashable, Sendable {
     /// A field of records that a condition can name.
     package enum Field: String, Hashable, Sendable, CaseIterable {
         case action, principal, tenant, key, outcome
         case requestID = "request-id"
+        case traceID = "trace-id"
 
         func value(in record: AuditRecord) -> String {
             switch self {
@@ -13,6 +16,7 @@ package struct AuditFilter: Hashable, Sendable {
             case .key: record.keyName
             case .outcome: record.outcome.rawValue
             case .requestID: record.requestID
+            case .traceID: record.traceParent?.traceID ?? ""
             }
         }
     }

@@ -1,4 +1,5 @@
 package import KeyModel
+package import TraceContext
 
 /// Whether the rules allowed what was asked.
 package enum AuditDecision: UInt8, Hashable, Sendable, CaseIterable {
@@ -55,6 +56,8 @@ package struct AuditRecord: Hashable, Sendable {
     package var source = ""
     /// The protocol that the call came through, for example `grpc` or `kubernetes`.
     package var door = ""
+    /// The caller's trace, if it named one.
+    package var traceParent: TraceParent?
     package var action: String
     package var placement = ""
     package var tenant = ""

@@ -1,5 +1,6 @@
 package import KeyModel
 import Sovereignty
+import TraceContext
 import YAMLGuard
 
 extension AuditFilter {
@@ -60,6 +61,9 @@ extension AuditFilter.Field {
         case .key:
             return Self.problem(withName: value, rule: NameRules.isKeyPart, "1 to 128 characters of a-z, 0-9 and '-._'")
         case .requestID: return Self.problem(withRequestID: value)
+        case .traceID:
+            let form = "32 hexadecimal digits in lower case, as in the second part of \(TraceParent.example)"
+            return TraceParent.isTraceID(value) ? nil : "is not a trace ID, which has \(form)"
         }
     }
 

@@ -39,6 +39,8 @@ package enum FeatureLevel {
     package static let managedObjects = codedRefusals
     /// Keys that are published to partners, subscriptions, and the copies that those make.
     package static let publications = codedRefusals
+    /// Audit records, also those in log entries, have the `traceparent` of their request.
+    package static let traces = codedRefusals
     /// The newest behaviour which this program knows.
     package static let highest = codedRefusals
 

@@ -32,6 +32,8 @@ package final class DirectoryView: Sendable {
     package var position: LogPosition { content.withLock { $0.position } }
     /// Why the view cannot be trusted, or nil.
     package var damage: String? { content.withLock { $0.damage } }
+    /// The federation's feature level, or zero before the cluster was started.
+    package var featureLevel: UInt32 { content.withLock { $0.state.cluster?.featureLevel ?? 0 } }
     /// The id that the next group gets, or nil before the cluster was started.
     package var nextGroup: UInt64? { content.withLock { $0.state.cluster?.nextGroup } }
 

@@ -8,6 +8,7 @@ import LocalDeployment
 import NIOCore
 import ProgramSupport
 import Topology
+import TraceContext
 
 /// Which federation a command calls, and how: the endpoints and the identity of the global options, or else those of a
 /// local federation.
@@ -107,7 +108,18 @@ struct FederationOptions: ParsableArguments {
                 : endpoints,
             as: identity ?? layout.identity(named: "admin"), preferredRegions: preferredRegions,
             timeout: .seconds(Int64(timeout)), attemptTimeout: attemptTimeout, asksOthers: !only,
-            jurisdictions: jurisdictions, trust: trust)
+            jurisdictions: jurisdictions, trust: trust, traceParent: try traceParent())
+    }
+
+    /// Other programs set the variable too, so a malformed one is ignored, as the standard says.
+    private func traceParent() throws -> TraceParent? {
+        guard let text = global.traceparent else {
+            return EnvironmentVariable.traceParent.value.flatMap { TraceParent($0) }
+        }
+        guard let parsed = TraceParent(text) else {
+            throw ValidationError("--traceparent: expected a W3C traceparent, such as \(TraceParent.example)")
+        }
+        return parsed
     }
 
     /// The file of the federation that is called as its partner; nil for the caller's own.
@@ -143,6 +155,7 @@ enum EnvironmentVariable: String, CaseIterable {
     case identity = "CLAVIGER_IDENTITY"
     case directory = "CLAVIGER_DIR"
     case trust = "CLAVIGER_TRUST"
+    case traceParent = "TRACEPARENT"
 
     private var meaning: String {
         switch self {
@@ -150,6 +163,7 @@ enum EnvironmentVariable: String, CaseIterable {
         case .identity: "--identity"
         case .directory: "--dir, in commands about a federation"
         case .trust: "--trust; a command with that option itself ignores CLAVIGER_ENDPOINT"
+        case .traceParent: "--traceparent; a malformed value is ignored"
         }
     }
 

@@ -37,7 +37,7 @@ final class AWSRequest: IncomingCall {
         context = RequestContext(
             requestID: HTTPRequestID.random(), principal: user.principal, authentication: user.authentication,
             source: exchange.request.caller.source, door: AWSEndpoint.apiName, receivedAt: monotonicNow(),
-            deadline: .now + Self.timeout)
+            deadline: .now + Self.timeout, traceParent: exchange.request.traceParent)
     }
 
     var scheduling: CallScheduling {

@@ -3,6 +3,7 @@ package import AuditFormats
 package import ClientAPI
 import KeyModel
 import ProgramSupport
+import TraceContext
 
 /// Which records are wanted. A record must meet every kind of condition, and one of several of the same kind.
 package struct AuditConditions: ParsableArguments {
@@ -25,18 +26,20 @@ package struct AuditConditions: ParsableArguments {
     package var secret: [String] = []
     @Option(help: "The outcome: ok, or the name of an error.") package var outcome: [String] = []
     @Option(help: "The request ID that the caller sent.") package var requestId: [String] = []
+    @Option(help: "The ID of the caller's trace, or a whole W3C traceparent.") package var traceId: [String] = []
 
     package init() {}
 
     private var start: Int64? { since.map(\.sinceEpoch).min() }
     private var end: Int64? { until.map(\.sinceEpoch).max() }
     private var actions: [String] { Self.words(in: action) }
+    private var traceIDs: [String] { traceId.map { TraceParent($0.lowercased())?.traceID ?? $0.lowercased() } }
 
     private var filter: AuditFilter {
         var filter = AuditFilter()
         filter.anyOf = [
             .action: actions, .outcome: Self.words(in: outcome), .tenant: tenant, .key: key + secret,
-            .requestID: requestId,
+            .requestID: requestId, .traceID: traceIDs,
             // Records keep only the beginning of a long name.
             .principal: principal.map { String($0.prefix(AuditRecordCodec.textLimit)) },
         ]
@@ -44,7 +47,7 @@ package struct AuditConditions: ParsableArguments {
     }
 
     /// Whether a node of 0.2 answers with more records than are wanted.
-    package var hasAlternatives: Bool { filter.anyOf.values.contains { $0.count > 1 } }
+    package var hasAlternatives: Bool { !traceId.isEmpty || filter.anyOf.values.contains { $0.count > 1 } }
 
     /// Whether a record has a line in the view of events. Details are part of an event, and shown only on request.
     package func isEvent(_ entry: ExportedRecord) -> Bool {
@@ -71,6 +74,7 @@ package struct AuditConditions: ParsableArguments {
         wanted.keyNames = several(.key)
         wanted.outcomes = several(.outcome)
         wanted.requestIds = several(.requestID)
+        wanted.traceIds = traceIDs
         wanted.omitsHeads = !actions.contains(HeadStatement.action)
         var request = AuditSource.Request()
         request.conditions = wanted
@@ -158,6 +162,7 @@ extension AuditFilter {
         anyOf = [
             .action: conditions.actions, .principal: conditions.principals, .tenant: conditions.tenants,
             .key: conditions.keyNames, .outcome: conditions.outcomes, .requestID: conditions.requestIds,
+            .traceID: conditions.traceIds,
         ].filter { !$0.value.isEmpty }
     }
 }

@@ -3,6 +3,7 @@ package import AuditFormats
 package import ClientAPI
 import FoundationEssentials
 import ProgramSupport
+import TraceContext
 import YAMLGuard
 
 /// The records of one placement, or of none, in the log of one node.
@@ -143,7 +144,10 @@ package enum AuditFormat: String, CaseIterable, ExpressibleByArgument {
             entry.time, places.map { "\($0.log):\($0.sequence)" }.joined(separator: ","), record.action,
             record.resource, record.outcome.rawValue, record.principal,
         ]
-        let words = fields.map { $0.unlessEmpty ?? "-" } + (record.effect.isEmpty ? [] : [record.effect])
+        var words = fields.map { $0.unlessEmpty ?? "-" }
+        // The effect stays last, because it may end with the caller's own words.
+        if let traceParent = record.traceParent { words.append("trace:\(traceParent.traceID)") }
+        if !record.effect.isEmpty { words.append(record.effect) }
         return PrintableText.escaped(words.joined(separator: "  "))
     }
 

@@ -1,4 +1,5 @@
 import NIOCore
+import TraceContext
 import Transport
 import UnaryGRPC
 
@@ -17,6 +18,7 @@ final class CallRace {
         /// For a read that goes to one node at a time, as a write does. Its failure leaves no outcome in doubt.
         var changesNothing = false
         var trace: CallTrace?
+        var traceParent: TraceParent?
         /// How much longer than usual a sound node may work on it.
         var extraTime = TimeAmount.zero
         /// How much longer than usual the reply may take if it is large. A second node is asked as early as ever.
@@ -104,7 +106,9 @@ final class CallRace {
         let allowed = core.configuration.attemptTimeout + request.extraTime + request.extraReplyTime
         let deadline = min(request.deadline, .now() + allowed)
         let id = request.trace?.begin(node: link.endpoint.node)
-        let number = link.client.call(request.method, request.message, deadline: deadline, requestID: id) { result in
+        let number = link.client.call(
+            request.method, request.message, deadline: deadline, requestID: id, traceParent: request.traceParent
+        ) { result in
             bound.value.ended(attempt, link: bound.value.link(of: attempt), result)
         }
         numbers[attempt] = number

@@ -1,4 +1,5 @@
 package import NIOCore
+package import TraceContext
 package import Transport
 package import UnaryGRPC
 
@@ -16,6 +17,8 @@ package struct ClientConfiguration: Sendable {
     package var preferredRegions: [String]
     /// Over which holders the uses of keys are spread. Rate limits count at each node, so spreading multiplies them.
     package var balance = Balance.first
+    /// The trace of calls whose task has no `TraceParent.current`.
+    package var traceParent: TraceParent?
     package var trustDomain = "claviger.local"
     /// Longest time for one node, so that there is time left for another one.
     package var attemptTimeout = TimeAmount.milliseconds(800)

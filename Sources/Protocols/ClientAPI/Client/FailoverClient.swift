@@ -1,6 +1,7 @@
 package import NIOCore
 import NIOPosix
 import SwiftProtobuf
+import TraceContext
 import Transport
 import UnaryGRPC
 
@@ -16,6 +17,7 @@ package final class FailoverClient: Sendable {
     package let asksOthers: Bool
     private let balance: Balance
     let statusRequest: Claviger_V1_NodeStatusRequest
+    private let traceParent: TraceParent?
     let writtenSecrets = WrittenTokens()
 
     /// Follows the calls that are made while it is set, of any client.
@@ -31,6 +33,7 @@ package final class FailoverClient: Sendable {
         asksOthers = configuration.asksOthers
         balance = configuration.balance
         statusRequest = configuration.statusRequest
+        traceParent = configuration.traceParent
         do {
             core = try await loop.submit {
                 let core = ClientCore(configuration: configuration, eventLoop: loop)
@@ -78,7 +81,8 @@ package final class FailoverClient: Sendable {
         let sent = CallRace.Request(
             method: method, message: ByteBuffer(bytes: bytes), route: narrowed, mayHedge: mayHedge,
             deadline: .now() + (timeout ?? defaultTimeout), asksOnce: asksOnce, changesNothing: changesNothing,
-            trace: Self.trace, extraTime: extraTime, extraReplyTime: extraReplyTime)
+            trace: Self.trace, traceParent: TraceParent.current ?? traceParent, extraTime: extraTime,
+            extraReplyTime: extraReplyTime)
         let reply = try await race(sent).get()
         do {
             return try Response(serializedBytes: Array(reply.readableBytesView))

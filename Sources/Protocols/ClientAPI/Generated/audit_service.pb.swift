@@ -64,6 +64,9 @@ package nonisolated struct Claviger_V1_AuditConditions: Sendable {
 
   package var requestIds: [String] = []
 
+  /// The second part of a W3C traceparent: 32 hexadecimal digits in lower case.
+  package var traceIds: [String] = []
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -255,7 +258,7 @@ fileprivate nonisolated let _protobuf_package = "claviger.v1"
 
 nonisolated extension Claviger_V1_AuditConditions: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".AuditConditions"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}since\0\u{1}until\0\u{1}action\0\u{1}principal\0\u{1}tenant\0\u{3}key_name\0\u{1}outcome\0\u{3}request_id\0\u{3}omits_heads\0\u{1}actions\0\u{1}principals\0\u{1}tenants\0\u{3}key_names\0\u{1}outcomes\0\u{3}request_ids\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}since\0\u{1}until\0\u{1}action\0\u{1}principal\0\u{1}tenant\0\u{3}key_name\0\u{1}outcome\0\u{3}request_id\0\u{3}omits_heads\0\u{1}actions\0\u{1}principals\0\u{1}tenants\0\u{3}key_names\0\u{1}outcomes\0\u{3}request_ids\0\u{3}trace_ids\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -278,6 +281,7 @@ nonisolated extension Claviger_V1_AuditConditions: SwiftProtobuf.Message, SwiftP
       case 13: try { try decoder.decodeRepeatedStringField(value: &self.keyNames) }()
       case 14: try { try decoder.decodeRepeatedStringField(value: &self.outcomes) }()
       case 15: try { try decoder.decodeRepeatedStringField(value: &self.requestIds) }()
+      case 16: try { try decoder.decodeRepeatedStringField(value: &self.traceIds) }()
       default: break
       }
     }
@@ -329,6 +333,9 @@ nonisolated extension Claviger_V1_AuditConditions: SwiftProtobuf.Message, SwiftP
     if !self.requestIds.isEmpty {
       try visitor.visitRepeatedStringField(value: self.requestIds, fieldNumber: 15)
     }
+    if !self.traceIds.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.traceIds, fieldNumber: 16)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -348,6 +355,7 @@ nonisolated extension Claviger_V1_AuditConditions: SwiftProtobuf.Message, SwiftP
     if lhs.keyNames != rhs.keyNames {return false}
     if lhs.outcomes != rhs.outcomes {return false}
     if lhs.requestIds != rhs.requestIds {return false}
+    if lhs.traceIds != rhs.traceIds {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -10,7 +10,7 @@ enum AuditRoutes {
     private static let labels = [
         "--since": "Since", "--until": "Until", "--action": "Action", "--outcome": "Outcome",
         "--principal": "Principal", "--tenant": "Tenant", "--key": "Key", "--secret": "Secret",
-        "--request-id": "Request ID",
+        "--request-id": "Request ID", "--trace-id": "Trace ID",
     ]
 
     static let all = [

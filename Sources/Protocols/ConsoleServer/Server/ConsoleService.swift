@@ -2,6 +2,7 @@ import HTTPServer
 import NIOCore
 import NIOHTTP1
 import Synchronization
+import TraceContext
 
 /// Checks every request, and answers it with a file or by a route. No response leaves without the security headers.
 final class ConsoleService: HTTPService {
@@ -50,8 +51,9 @@ final class ConsoleService: HTTPService {
         let request = exchange.request
         guard let route = request.findings as? Route else { return exchange.respond(Self.secured(Self.file(request))) }
         exchange.respondInTask { [state] in
-            let body = await route.answer(
-                Array(request.body.readableBytesView), token: Self.token(of: request), state: state)
+            let body = await TraceParent.$current.withValue(request.traceParent) {
+                await route.answer(Array(request.body.readableBytesView), token: Self.token(of: request), state: state)
+            }
             return Self.secured(
                 HTTPResponse(status: .ok, headers: ["content-type": "application/json"], body: ByteBuffer(bytes: body)))
         }

@@ -1,4 +1,5 @@
 package import TTLV
+import TraceContext
 
 /// A request whose header is valid. The payloads of its items are not yet decoded.
 package struct RequestMessage: Sendable {
@@ -39,6 +40,8 @@ package struct RequestMessage: Sendable {
     /// Nil if the client has set no limit.
     let maximumResponseSize: Int?
     let onError: KMIPBatchErrorOption
+    /// The Client Correlation Value, if it is a `traceparent`. Clients put other texts there too, which is no error.
+    let traceParent: TraceParent?
     private let mustBeAsynchronous: Bool
 
     /// The header's credentials and time stamp are ignored, because only the certificate says who calls.
@@ -62,6 +65,8 @@ package struct RequestMessage: Sendable {
         maximumResponseSize = size > 0 ? Int(size) : nil
         onError =
             try header.optional(.batchErrorContinuationOption)?.enumeration(as: KMIPBatchErrorOption.self) ?? .stop
+        let correlation = try? header.optional(.clientCorrelationValue)?.text()
+        traceParent = correlation.flatMap { TraceParent($0) }
         mustBeAsynchronous =
             try header.optional(.asynchronousIndicator)
             == TTLVItem(.asynchronousIndicator, .enumeration(Self.mandatory))

@@ -3,6 +3,7 @@ import NIOCore
 package import ServiceCore
 package import Serving
 import Synchronization
+package import TraceContext
 
 /// One request message of a known caller. Each of its batch items is a call of its own.
 package final class KMIPExchange: Sendable {
@@ -45,12 +46,12 @@ package final class KMIPExchange: Sendable {
     }
 
     /// A context for one batch item, with a request id and a deadline of its own.
-    package func context() -> RequestContext {
+    package func context(traceParent: TraceParent? = nil) -> RequestContext {
         RequestContext(
             requestID: session.nextRequestID(), principal: caller.principal,
             authentication: .binding(name: caller.binding, placement: caller.placement), source: session.source,
             door: Self.door, receivedAt: monotonicNow(), deadline: .now + Self.timeout,
-            jurisdiction: caller.authorityJurisdiction)
+            jurisdiction: caller.authorityJurisdiction, traceParent: traceParent)
     }
 
     /// Runs one batch item in its tenant's turn, and counts it.
@@ -58,13 +59,17 @@ package final class KMIPExchange: Sendable {
     /// - Parameters:
     ///   - action: records an error that no service has recorded; nil for an operation that leaves no records.
     ///   - isSlow: whether the item may take seconds, and so must not keep its tenant's other calls out.
+    ///   - traceParent: the trace that the message names.
     package func run<Reply: Sendable>(
         _ operation: ServedOperation, recordedAs action: Action?, isSlow: Bool = false,
+        traceParent: TraceParent? = nil,
         _ body: @escaping @Sendable (RequestContext) async throws(KMSError) -> Reply
     ) async throws(KMSError) -> Reply {
         // The rest of a batch does not run for a caller that has left, or whose binding has gone.
         guard session.channel.isActive else { throw KMSError(.deadlineExceeded, "the connection has ended") }
-        let call = Item(in: session, context: context(), placement: caller.placement, action: action, of: message.count)
+        let call = Item(
+            in: session, context: context(traceParent: traceParent), placement: caller.placement, action: action,
+            of: message.count)
         let flow = Flow(ofKey: "\(caller.placement)/\(caller.tenant)")
         let result: Result<Reply, CallFailure> = await withCheckedContinuation { continuation in
             session.channel.eventLoop.execute { [session] in

@@ -1,11 +1,13 @@
 import Logging
 import Telemetry
+import TraceContext
 
 /// Logs one call under the API server's `uid`, by which the call is found in that server's log, too.
 struct CallRecord {
     private let name: String
     private let uid: String
     private let logger: Logger
+    private let traceParent = TraceParent.current
     private let started = ContinuousClock.now
 
     init(_ name: String, uid: String, _ logger: Logger) {
@@ -30,6 +32,7 @@ struct CallRecord {
             LogKey.durationMilliseconds: "\(seconds * 1000 + attoseconds / 1_000_000_000_000_000)",
         ]
         if let keyID { metadata[LogKey.keyID] = "\(keyID.prefix(64))" }
+        if let traceParent { metadata[LogKey.traceParent] = "\(traceParent.text)" }
         return metadata
     }
 }

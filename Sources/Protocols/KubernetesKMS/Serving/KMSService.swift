@@ -3,6 +3,7 @@ import FoundationEssentials
 import Logging
 import NIOCore
 import SwiftProtobuf
+import TraceContext
 package import UnaryGRPC
 
 /// `v2.KeyManagementService`: Status from memory on the event loop, Encrypt and Decrypt as tasks.
@@ -56,7 +57,13 @@ struct KMSCalls: AsyncUnaryService {
     /// Time that is kept for sending the answer.
     private static let margin = TimeAmount.milliseconds(50)
 
+    /// The API server's trace goes into the log line, and on to the nodes.
     func handle(_ call: UnaryCall) async throws -> ByteBuffer {
+        guard let traceParent = call.traceParent else { return try await answer(call) }
+        return try await TraceParent.$current.withValue(traceParent) { try await answer(call) }
+    }
+
+    private func answer(_ call: UnaryCall) async throws -> ByteBuffer {
         let deadline = deadline(of: call)
         let started = ContinuousClock.now
         let method: SocketMetrics.Method = call.method == KMSService.encrypt ? .encrypt : .decrypt

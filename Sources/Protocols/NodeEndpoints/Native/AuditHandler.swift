@@ -88,7 +88,7 @@ extension AuditQuery {
         filter.requestID = wanted.requestID
         filter.anyOf = [
             .action: wanted.actions, .principal: wanted.principals, .tenant: wanted.tenants, .key: wanted.keyNames,
-            .outcome: wanted.outcomes, .requestID: wanted.requestIds,
+            .outcome: wanted.outcomes, .requestID: wanted.requestIds, .traceID: wanted.traceIds,
         ].filter { !$0.value.isEmpty }
     }
 }

@@ -28,7 +28,7 @@ extension UnaryCall {
             principal: principal, authentication: peer.authentication, source: peer.source, door: "native",
             receivedAt: monotonicNow(),
             deadline: .now + .nanoseconds(remaining.nanoseconds), token: try ConsistencyToken.decode(Array(token)),
-            jurisdiction: peer.jurisdiction)
+            jurisdiction: peer.jurisdiction, traceParent: traceParent)
         trail?.note(context)
         return context
     }

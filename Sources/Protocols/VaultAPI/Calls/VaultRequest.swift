@@ -42,7 +42,7 @@ final class VaultRequest: IncomingCall {
             requestID: HTTPRequestID.random(), principal: caller?.token.principal ?? "",
             authentication: caller.map { .token(accessor: $0.token.accessor, placement: $0.placement) } ?? .ownStep,
             source: exchange.request.caller.source, door: VaultEndpoint.apiName, receivedAt: monotonicNow(),
-            deadline: .now + Self.timeout)
+            deadline: .now + Self.timeout, traceParent: exchange.request.traceParent)
         context.narrowing = caller?.token.narrowing
         self.context = context
     }

@@ -198,7 +198,7 @@ extension KeyService {
             try await core.recorder.write(unwritten.map { items[$0].call.record })
             return nil
         } catch {
-            core.failures.report(error, during: Action.createKey.rawValue, requestID: context.requestID)
+            core.failures.report(error, during: Action.createKey.rawValue, in: context)
             for index in unwritten { items[index].result = .failure(error) }
             return error
         }

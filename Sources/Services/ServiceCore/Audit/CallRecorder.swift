@@ -45,12 +45,13 @@ package final class CallRecorder: Sendable {
     package func write(_ records: [AuditRecord], completion: @escaping @Sendable (KMSError?) -> Void) {
         let action = records.first?.action ?? ""
         let requestID = records.first?.requestID ?? ""
+        let traceParent = records.first?.traceParent
         audit.append(batch: records) { [failures] result in
             switch result {
             case .success: completion(nil)
             case .failure(let cause):
                 let error = Self.unavailable(cause)
-                failures.report(error, during: action, requestID: requestID)
+                failures.report(error, during: action, requestID: requestID, traceParent: traceParent)
                 completion(error)
             }
         }
@@ -65,9 +66,10 @@ package final class CallRecorder: Sendable {
     // MARK: Repeated calls
 
     private func maySumUp(_ record: AuditRecord) -> Bool {
-        // A caller who gives a request id may search for its record.
+        // A caller who gives a request id or a trace may search for its record.
         let isAnonymousRead =
             record.action == Action.describeKey.rawValue && record.requestID.first == RequestContext.ownMark
+            && record.traceParent == nil
         // No sum can stand for an effect, such as the digest of a signed receipt. While the log fails, this call must
         // be refused like all others.
         return isAnonymousRead && record.effect.isEmpty && !audit.statistics.isFailing

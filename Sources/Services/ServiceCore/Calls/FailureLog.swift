@@ -7,6 +7,7 @@ import Peering
 import Storage
 import Synchronization
 import Telemetry
+package import TraceContext
 
 /// Brings the causes of errors, which no caller sees, to the node's log. Callers can provoke an error at any rate, so
 /// each operation and cause is reported once a minute.
@@ -28,6 +29,8 @@ package final class FailureLog: Sendable {
         package let operation: String
         /// Empty for a control loop.
         package let requestID: String
+        /// The header's value; nil if the call had none.
+        package let traceParent: String?
         package let code: KMSError.Code
         /// The error's message, followed by its causes.
         package let reason: String
@@ -39,14 +42,24 @@ package final class FailureLog: Sendable {
     /// `write` is called on any thread, also on event loops.
     package init(write: @escaping @Sendable (Entry) -> Void = { _ in }) { self.write = write }
 
+    /// Reports the error of a call under the names that its caller knows.
+    package func report(_ error: KMSError, during operation: String, in context: RequestContext?) {
+        report(error, during: operation, requestID: context?.requestID ?? "", traceParent: context?.traceParent)
+    }
+
     /// Reports an internal error, or any other error with a cause.
-    package func report(_ error: KMSError, during operation: String, requestID: String = "") {
+    package func report(
+        _ error: KMSError, during operation: String, requestID: String = "", traceParent: TraceParent? = nil
+    ) {
         guard let severity = Self.severity(of: error) else { return }
         // The last cause and no numbers, so that one fault in many keys or entries counts as one.
         let kind = Self.causes(of: error).last?.filter { !$0.isNumber } ?? ""
         guard throttle.withLock({ $0.admits("\(operation) \(error.code) \(kind)") }) else { return }
         let reason = Self.causes(of: error).joined(separator: ": ")
-        write(Entry(severity: severity, operation: operation, requestID: requestID, code: error.code, reason: reason))
+        write(
+            Entry(
+                severity: severity, operation: operation, requestID: requestID, traceParent: traceParent?.text,
+                code: error.code, reason: reason))
     }
 
     private static func severity(of error: KMSError) -> Severity? {

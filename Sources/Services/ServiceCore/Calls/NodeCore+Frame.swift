@@ -1,5 +1,6 @@
 import Audit
 package import KeyModel
+import KeyReplication
 
 /// The frame of every call: `begin`, the service's work, `finish`, and a durable audit record before the reply.
 extension NodeCore {
@@ -56,6 +57,9 @@ extension NodeCore {
         record.authentication = context.authentication.text
         record.source = context.source
         record.door = context.door
+        if let traceParent = context.traceParent, directory.featureLevel >= FeatureLevel.traces {
+            record.traceParent = traceParent
+        }
         return Call(action, in: context, record: record)
     }
 
@@ -72,7 +76,7 @@ extension NodeCore {
         if let error {
             call.record.refuse(error)
             CallTrail.current?.noteRecord(of: error)
-            failures.report(error, during: call.record.action, requestID: call.context.requestID)
+            failures.report(error, during: call.record.action, in: call.context)
         }
         if call.context.isDryRun {
             call.record.effect = call.record.effect.isEmpty ? "dry run" : "dry run; \(call.record.effect)"

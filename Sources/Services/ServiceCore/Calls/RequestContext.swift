@@ -1,11 +1,14 @@
 import Bytes
 import Cluster
 package import KeyModel
+package import TraceContext
 
 /// Who asks, through which protocol (`door`), and until when. A value that is passed down.
 package struct RequestContext: Sendable {
     /// The caller's name for the call, or one that begins with `ownMark`.
     package var requestID: String
+    /// The caller's trace, for records and log lines. No decision depends on it.
+    package var traceParent: TraceParent?
     /// The SPIFFE id of the caller.
     package var principal: String
     package var authentication: Authentication
@@ -38,9 +41,10 @@ package struct RequestContext: Sendable {
     package init(
         requestID: String, principal: String, authentication: Authentication = .clientCertificate, source: String,
         door: String, receivedAt: UInt64, deadline: ContinuousClock.Instant, token: ConsistencyToken? = nil,
-        jurisdiction: String? = nil
+        jurisdiction: String? = nil, traceParent: TraceParent? = nil
     ) {
         self.requestID = requestID
+        self.traceParent = traceParent
         self.principal = principal
         self.authentication = authentication
         self.jurisdiction = jurisdiction

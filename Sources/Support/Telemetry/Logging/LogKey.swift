@@ -5,6 +5,8 @@
 package enum LogKey {
     /// The id of the call, given by the caller or chosen by the node.
     package static let requestID = "request.id"
+    /// The W3C `traceparent` that came with the call.
+    package static let traceParent = "traceparent"
     /// What the caller wanted to do.
     package static let action = "action"
     /// The placement whose keys are concerned.

@@ -1,6 +1,7 @@
 import NIOCore
 import NIOHPACK
 import NIOHTTP2
+import TraceContext
 
 /// One HTTP/2 connection of a client: calls out as frames, frames in as results. Confined to its loop.
 final class ClientConnection: ChannelInboundHandler {
@@ -115,6 +116,9 @@ final class ClientConnection: ChannelInboundHandler {
         }
         if let requestID = call.requestID {
             headers.add(name: RequestID.header, value: requestID, indexing: .nonIndexable)
+        }
+        if let traceParent = call.traceParent {
+            headers.add(name: TraceParent.header, value: traceParent.text, indexing: .nonIndexable)
         }
         if let known = call.knownIncarnation { headers.add(name: ServerIncarnation.header, value: known.text) }
         write(.headers(.init(headers: headers)), on: streamID)

@@ -1,5 +1,6 @@
 import NIOCore
 import NIOHTTP2
+import TraceContext
 
 /// One call of a client, from the queue to its end. Confined to the client's event loop.
 final class OutgoingCall {
@@ -8,6 +9,7 @@ final class OutgoingCall {
     let deadline: NIODeadline
     /// Nil, or an id that may travel.
     let requestID: String?
+    let traceParent: TraceParent?
     var knownIncarnation: ServerIncarnation?
     private var completion: (@Sendable (Result<ByteBuffer, GRPCStatus>) -> Void)?
     let number: UInt64
@@ -19,14 +21,15 @@ final class OutgoingCall {
     var onEnd: (() -> Void)?
 
     init(
-        number: UInt64, method: String, message: ByteBuffer, deadline: NIODeadline, requestID: String?, limit: Int,
-        completion: @escaping @Sendable (Result<ByteBuffer, GRPCStatus>) -> Void
+        number: UInt64, method: String, message: ByteBuffer, deadline: NIODeadline, requestID: String?,
+        traceParent: TraceParent?, limit: Int, completion: @escaping @Sendable (Result<ByteBuffer, GRPCStatus>) -> Void
     ) {
         self.number = number
         self.method = method
         self.message = message
         self.deadline = deadline
         self.requestID = requestID
+        self.traceParent = traceParent
         self.reply = ReplyReader(limit: limit)
         self.completion = completion
     }

@@ -5,6 +5,7 @@ import NIOHTTP2
 import NIOPosix
 import NIOSSL
 import Synchronization
+package import TraceContext
 package import Transport
 
 /// Calls one server over one connection that is made when needed and again when lost. Never repeats a call: that is for
@@ -61,12 +62,13 @@ package final class UnaryClient: @unchecked Sendable {
     ///
     /// - Parameter requestID: travels in the header `RequestID.header` if it is a valid id, and is left out otherwise.
     package func call(
-        _ method: String, _ message: ByteBuffer, deadline: NIODeadline, requestID: String? = nil
+        _ method: String, _ message: ByteBuffer, deadline: NIODeadline, requestID: String? = nil,
+        traceParent: TraceParent? = nil
     ) async throws(GRPCStatus) -> ByteBuffer {
         let number = nextNumber()
         let result = await withTaskCancellationHandler {
             await withCheckedContinuation { continuation in
-                start(number, method, message, deadline: deadline, requestID: requestID) {
+                start(number, method, message, deadline: deadline, requestID: requestID, traceParent: traceParent) {
                     continuation.resume(returning: $0)
                 }
             }
@@ -80,10 +82,12 @@ package final class UnaryClient: @unchecked Sendable {
     @discardableResult
     package func call(
         _ method: String, _ message: ByteBuffer, deadline: NIODeadline, requestID: String? = nil,
-        completion: @escaping Completion
+        traceParent: TraceParent? = nil, completion: @escaping Completion
     ) -> UInt64 {
         let number = nextNumber()
-        start(number, method, message, deadline: deadline, requestID: requestID, completion: completion)
+        start(
+            number, method, message, deadline: deadline, requestID: requestID, traceParent: traceParent,
+            completion: completion)
         return number
     }
 
@@ -106,14 +110,14 @@ package final class UnaryClient: @unchecked Sendable {
 
     private func start(
         _ number: UInt64, _ method: String, _ message: ByteBuffer, deadline: NIODeadline, requestID: String?,
-        completion: @escaping Completion
+        traceParent: TraceParent?, completion: @escaping Completion
     ) {
         let requestID = requestID.flatMap { RequestID.isValid($0) ? $0 : nil }
         post(
             .start(
                 OutgoingCall(
                     number: number, method: method, message: message, deadline: deadline, requestID: requestID,
-                    limit: configuration.maximumReplyBytes, completion: completion)))
+                    traceParent: traceParent, limit: configuration.maximumReplyBytes, completion: completion)))
     }
 
     /// One hop takes all that gathers meanwhile.

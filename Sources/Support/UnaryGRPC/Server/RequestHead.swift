@@ -1,5 +1,6 @@
 package import NIOCore
 package import NIOHPACK
+package import TraceContext
 
 /// The headers of a request, checked.
 package struct RequestHead {
@@ -14,6 +15,8 @@ package struct RequestHead {
     package var timeout: TimeAmount?
     /// How the caller names the call. Nil if it does not, or not by a valid id; that is never an error.
     package var requestID: String?
+    /// Nil if the header is absent, repeated or malformed, which is no error either.
+    package var traceParent: TraceParent?
     package var knownIncarnation: ServerIncarnation?
 
     package init(_ headers: HPACKHeaders) throws(Refusal) {
@@ -23,6 +26,7 @@ package struct RequestHead {
         var timeout: String?
         var hasTrailers = false
         var requestIDs = 0
+        var traceParents = 0
         for (name, value, _) in headers {
             switch name {
             case ":method": try Self.set(&method, value)
@@ -33,6 +37,9 @@ package struct RequestHead {
             case RequestID.header:
                 requestIDs += 1
                 requestID = requestIDs == 1 && RequestID.isValid(value) ? value : nil
+            case TraceParent.header:
+                traceParents += 1
+                traceParent = traceParents == 1 ? TraceParent(value) : nil
             case ServerIncarnation.header: knownIncarnation = ServerIncarnation(value)
             default: break
             }

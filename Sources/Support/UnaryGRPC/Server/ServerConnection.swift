@@ -155,6 +155,7 @@ final class ServerConnection: ChannelInboundHandler {
         let now = NIODeadline.now()
         call.deadline = head.timeout.map { now + $0 }
         call.requestID = head.requestID
+        call.traceParent = head.traceParent
         call.knownIncarnation = head.knownIncarnation
         call.expiry = min(call.deadline ?? .distantFuture, now + configuration.requestTimeout)
         guard call.service != nil else {

@@ -1,5 +1,6 @@
 package import NIOCore
 import Synchronization
+package import TraceContext
 
 enum UnaryReply: Sendable {
     case message(ByteBuffer)
@@ -20,6 +21,8 @@ package final class UnaryCall: @unchecked Sendable {
     /// How the caller names the call: 1 to 64 of letters, digits and `._:-`. Only good to be written down. Nil if it
     /// does not.
     package internal(set) var requestID: String?
+    /// The caller's trace, if it names one. Written with `requestID`.
+    package internal(set) var traceParent: TraceParent?
     /// The incarnation of this server that the caller knows, if it says so. Written with `requestID`.
     package internal(set) var knownIncarnation: ServerIncarnation?
     package var peer: UnaryPeer { connection.peer }

@@ -17,6 +17,7 @@ const CONDITIONS = [
   { name: "key", label: "Key", isList: true },
   { name: "secret", label: "Secret", example: "mount/path" },
   { name: "request-id", label: "Request ID" },
+  { name: "trace-id", label: "Trace ID", isList: true },
 ];
 
 /** @param {string} text */

@@ -15,7 +15,8 @@ import { absent, caller, copyButton, fixed } from "../lib/values.js";
  */
 /** @typedef {"keyVersion" | "bytesIn" | "bytesOut" | "latencyNanoseconds"} NumberField */
 /**
- * @typedef {Line & Record<TextField, string> & Record<NumberField, number> & {rules: string[], records: Place[]}} Event
+ * @typedef {Line & Record<TextField, string> & Record<NumberField, number>
+ *   & {rules: string[], records: Place[], traceparent?: string}} Event
  */
 
 /**
@@ -76,6 +77,7 @@ function showDetails(event) {
       ["Source", fixed(event.source)],
       ["Protocol", event.door],
       ["Request ID", fixed(event.requestID)],
+      ["Trace", fixed(event.traceparent ?? "")],
       ["Decision", event.decision],
       ["Rules", fixed(event.rules.join(", "))],
       ["Context digest", fixed(event.contextDigest)],
