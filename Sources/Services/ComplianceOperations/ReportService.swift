@@ -13,30 +13,27 @@ import YAMLGuard
 
 /// A part of a signed report.
 package struct ReportPage: Sendable {
-    package let bytes: ArraySlice<UInt8>
+    package let bytes: [UInt8]
     /// The size of the whole report, in bytes.
     package let size: Int
     package let findingCount: Int
 }
 
-/// Makes and signs reports, and keeps each while its caller reads it in pages.
+/// Makes and signs reports, and keeps each while its caller reads it in pages. Of a large one it keeps the image of
+/// the placement instead, and writes each page again from that.
 package final class ReportService: Sendable {
-    private struct Signed: Sendable {
-        let bytes: [UInt8]
-        let digest: [UInt8]
-        let findingCount: Int
-    }
-
     private struct Job {
         let placement: PlacementName
         let principal: String
         var lastAsked = ContinuousClock.now
-        var result: Result<Signed, KMSError>?
+        var result: Result<SignedReport, KMSError>?
         /// It stays all the same, since the last page may be lost, but gives way to a new one.
         var isRead = false
     }
 
     private static let pageSize = 512 * 1024
+    /// What a page counts for among the slow operations.
+    private static let pageCost = 16
     private static let maximumJobs = 4
     private static let patience = Duration.seconds(60)
 
@@ -58,10 +55,10 @@ package final class ReportService: Sendable {
     package var node: String { core.node }
 
     /// Begins a report on the state that a quorum confirms now, and returns its id. `policy` is the text of a file, or
-    /// empty for the defaults.
+    /// empty for the defaults. `sizeLimit` is the most bytes that the caller accepts, or zero for the released limit.
     package func create(
         _ kind: Report.Kind, as format: ReportFormat, of placement: String, tenant: String, policy: String,
-        in context: RequestContext
+        sizeLimit: UInt64 = 0, in context: RequestContext
     ) async throws(KMSError) -> [UInt8] {
         try await core.serve(.createReport, in: context) { call in
             let runtime = try await core.enterPlacement(placement, call: &call)
@@ -82,20 +79,15 @@ package final class ReportService: Sendable {
             let id = try core.randomBytes(16)
             try self.admit(id, job: Job(placement: runtime.name, principal: context.principal))
             call.record.effect = "report \(Hexadecimal.encode(id)): \(kind.rawValue) at index \(source.logIndex)"
+            let limit =
+                sizeLimit == 0 ? ReportSignature.largest : min(Int(clamping: sizeLimit), ReportSignature.largestInPages)
             self.queue.async {
-                self.make(id, as: format) {
+                self.make(id, as: format, limit: limit, from: runtime.view) {
                     var source = source
                     source.seals = seals
-                    source.keys = image.keys
-                    source.usage = image.usage
-                    let resources = image.resources
-                    source.secrets = resources.compactMap { [now = source.now] in ReportedSecret($0, at: now) }
-                    source.schedules = resources.compactMap { ReportedSchedule($0) }
-                    source.secretRules = resources.compactMap { ReportedSecretRule($0) }
-                    source.addLeases(among: resources)
-                    source.partners = Partner.all(among: resources)
-                    source.subscriptions = image.subscriptions
-                    if kind == .access { try source.addAccess(among: resources, kinds: self.core.resourceCatalog) }
+                    source.keys = ReportedKeys(at: image.keySlots, read: { image.key(at: $0) })
+                    source.usage = image.indexUsage()
+                    try source.addResources(of: image, for: kind, kinds: self.core.resourceCatalog)
                     if !visibility.isComplete { source.restrict(to: visibility, in: runtime.view) }
                     return source.report(kind, against: policy, tenant: tenant)
                 }
@@ -119,13 +111,16 @@ package final class ReportService: Sendable {
             call.record.effect +=
                 signed.map { "from byte \(offset), SHA-256 \(Hexadecimal.encode($0.digest))" } ?? "waiting"
             guard let signed else { return nil }
-            guard offset < signed.bytes.count else {
+            guard offset < signed.size else {
                 throw KMSError(.invalidRequest, "the offset is past the end of the report")
             }
-            let bytes = signed.bytes[Int(offset)...].prefix(Self.pageSize)
+            let start = Int(offset)
+            let bytes = try await WorkerPool.operations.run(for: nil, in: runtime.name, cost: Self.pageCost) { _ in
+                try signed.bytes(from: start, limit: Self.pageSize)
+            }
             call.record.bytesOut = UInt64(bytes.count)
-            if bytes.endIndex == signed.bytes.count { self.jobs.withLock { $0[id]?.isRead = true } }
-            return ReportPage(bytes: bytes, size: signed.bytes.count, findingCount: signed.findingCount)
+            if start + bytes.count == signed.size { self.jobs.withLock { $0[id]?.isRead = true } }
+            return ReportPage(bytes: bytes, size: signed.size, findingCount: signed.findingCount)
         }
     }
 
@@ -153,7 +148,12 @@ package final class ReportService: Sendable {
     /// Frees the reports that nobody has asked for in a while, until cancelled.
     package func expireReports() async {
         while (try? await Task.sleep(for: Self.patience / 4)) != nil {
-            jobs.withLock { jobs in jobs = jobs.filter { .now - $0.value.lastAsked < Self.patience } }
+            let former = jobs.withLock { jobs in
+                let kept = jobs.filter { .now - $0.value.lastAsked < Self.patience }
+                return exchange(&jobs, with: kept)
+            }
+            // A report may be the last to hold many rows, and those are freed outside the lock.
+            withExtendedLifetime(former) {}
         }
     }
 
@@ -216,20 +216,24 @@ package final class ReportService: Sendable {
         }
     }
 
-    private func make(_ id: [UInt8], as format: ReportFormat, _ assess: () throws -> Report) {
-        guard jobs.withLock({ $0[id] != nil }) else { return }
-        let result = Result {
-            let report = try assess()
-            var bytes = try report.document(as: format)
-            let digest = try ReportSignature.sign(&bytes, with: signingKey)
-            return Signed(bytes: bytes, digest: digest, findingCount: report.findingCount)
+    private func make(
+        _ id: [UInt8], as format: ReportFormat, limit: Int, from view: KeyView, _ assess: () throws -> Report
+    ) {
+        let isWanted: @Sendable () -> Bool = { self.jobs.withLock { $0[id] != nil } }
+        guard isWanted() else { return }
+        let result = Result<SignedReport, any Error> {
+            let signed = try assess().signed(as: format, by: signingKey, limit: limit, isWanted: isWanted)
+            // A row that cannot be read would be missing from the report.
+            if let damage = view.damage { throw KMSError(.corruption, damage) }
+            return signed
         }.mapError { $0 as? KMSError ?? KMSError(fromCrypto: $0) }
         jobs.withLock { $0[id]?.result = result }
     }
 
     /// The signed report, or nil while it is being made. Only the principal who requested it may read it.
-    private func result(of id: [UInt8], in placement: PlacementName, for principal: String) throws(KMSError) -> Signed?
-    {
+    private func result(
+        of id: [UInt8], in placement: PlacementName, for principal: String
+    ) throws(KMSError) -> SignedReport? {
         try jobs.withLock { jobs throws(KMSError) in
             guard let job = jobs[id], job.placement == placement, job.principal == principal else {
                 throw KMSError(
@@ -246,11 +250,19 @@ extension ReportSource {
     /// Leaves out the keys, secrets, logins, tenants, grants, limits and statements that the caller is not shown.
     fileprivate mutating func restrict(to visibility: Visibility, in view: KeyView) {
         isPartial = true
-        keys = keys.filter { visibility.shows(AccessTarget($0.name, tags: $0.tags)) }
-        let ids = Set(keys.map(\.id))
-        let owners = Set(keys.map(\.tenant))
-        grants = grants.filter { ids.contains($0.key) }
-        usage = usage.filter { ids.contains($0.key) }
+        var owners: Set<TenantName> = []
+        var sharing: Set<String> = []
+        var hiddenCopies = Set(subscriptions.compactMap(\.key))
+        // Grants and usage are only ever looked up for these keys.
+        let shown = keys.selecting { key in
+            guard visibility.shows(AccessTarget(key.name, tags: key.tags)) else { return false }
+            owners.insert(key.tenant)
+            sharing.formUnion(key.publications.map(\.partner))
+            if let origin = key.origin { sharing.insert(origin.partner) }
+            hiddenCopies.remove(key.id)
+            return true
+        }
+        keys = shown
         tenants = tenants.filter {
             owners.contains($0.name) || visibility.shows(AccessTarget(placement: visibility.placement, tenant: $0.name))
         }
@@ -266,10 +278,9 @@ extension ReportSource {
         bindings = bindings.filter { showsAll($0.binding.tenant) }
         databases = databases.filter { showsAll($0.tenant) }
         leases = leases.filter { showsAll($0.tenant) }
-        let sharing = Set(keys.flatMap { $0.publications.map(\.partner) + [$0.origin?.partner].compactMap(\.self) })
         partners = partners.filter { sharing.contains($0.name) }
         subscriptions = subscriptions.filter { subscription in
-            subscription.key.map(ids.contains) ?? showsAll(subscription.name.tenant)
+            subscription.key.map { !hiddenCopies.contains($0) } ?? showsAll(subscription.name.tenant)
         }
         limits = limits.filter { visibility.shows($0, in: view) }
         policies = visibility.filter(policies, keys: keys)

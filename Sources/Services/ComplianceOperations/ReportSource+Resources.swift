@@ -1,13 +1,31 @@
 import AccessOperations
 import Compliance
 import KeyModel
+import KeyReplication
 import LoginOperations
 import ServiceCore
 
 /// What reports say of a placement's resources.
 extension ReportSource {
+    /// Adds all that a report of this kind says of resources.
+    mutating func addResources(of image: KeyImage, for kind: Report.Kind, kinds catalog: ResourceCatalog)
+        throws(KMSError)
+    {
+        let now = now
+        secrets = image.resources(pickedBy: { ReportedSecret($0, at: now) })
+        // The rows of secrets may be a million, and nothing below reads them.
+        let ofSecrets: [ResourceKindNumber] = [.secret, .secretValue, .secretMetadata]
+        let resources: [Resource] = image.resources(pickedBy: { ofSecrets.contains($0.id.kind) ? nil : $0 })
+        schedules = resources.compactMap { ReportedSchedule($0) }
+        secretRules = resources.compactMap { ReportedSecretRule($0) }
+        addLeases(among: resources)
+        partners = Partner.all(among: resources)
+        subscriptions = image.subscriptions
+        if kind == .access { try addAccess(among: resources, kinds: catalog) }
+    }
+
     /// Adds the credentials, the login roles, the tokens and the KMIP bindings among the resources.
-    mutating func addAccess(among resources: [Resource], kinds catalog: ResourceCatalog) throws(KMSError) {
+    private mutating func addAccess(among resources: [Resource], kinds catalog: ResourceCatalog) throws(KMSError) {
         let now = now
         let live = resources.filter { !$0.isExpired(at: now) }
         credentials = live.compactMap { Credential($0, kinds: catalog) }.map {
@@ -29,7 +47,7 @@ extension ReportSource {
     }
 
     /// Adds the databases and the leases among the resources.
-    mutating func addLeases(among resources: [Resource]) {
+    private mutating func addLeases(among resources: [Resource]) {
         databases = resources.compactMap { ReportedDatabase($0) }
         leases = resources.compactMap { AccountLease(stored: $0) }
     }

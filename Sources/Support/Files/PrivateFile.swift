@@ -51,9 +51,7 @@ package enum PrivateFile {
         var made: [String] = []
         defer { for path in made { unlink(path) } }
         for draft in drafts {
-            let temporary = "\(draft.path).\(getpid()).\(UInt32.random(in: .min ... .max)).tmp"
-            let file = open(temporary, O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, draft.mode)
-            guard file >= 0 else { throw unwritten(draft.path, errno) }
+            let (file, temporary) = try openTemporary(beside: draft.path, mode: draft.mode)
             made.append(temporary)
             // The mode given to open passes through the umask; the file must have exactly the mode asked for.
             try finish(
@@ -75,6 +73,48 @@ package enum PrivateFile {
         } catch {
             if !replacing { for path in placed { unlink(path) } }
             throw error
+        }
+    }
+
+    /// Writes a file in pieces, with mode 0600. As with `write(_:to:replacing:)`, the file replaces a former one only
+    /// once it is whole, and a device is written to. Without `finish` nothing stays.
+    package final class Writer {
+        private let path: String
+        /// Nil for a device.
+        private let temporary: String?
+        /// Negative once it is closed.
+        private var file: Int32
+
+        package init(replacing path: String) throws(LocatedError) {
+            let opened: (file: Int32, temporary: String?) = try Self.begin(path)
+            self.path = path
+            temporary = opened.temporary
+            file = opened.file
+        }
+
+        deinit {
+            if file >= 0 { close(file) }
+            if let temporary { unlink(temporary) }
+        }
+
+        /// Writes the next piece.
+        package func append(_ bytes: [UInt8]) throws(LocatedError) {
+            guard PrivateFile.writeAll(bytes, to: file) else { throw PrivateFile.unwritten(path, errno) }
+        }
+
+        /// Syncs the file, and moves it to its place.
+        package func finish() throws(LocatedError) {
+            let written = exchange(&file, with: -1)
+            guard let temporary else { return try PrivateFile.finish(written, path, isGood: true) }
+            try PrivateFile.finish(written, path, isGood: fchmod(written, 0o600) == 0 && fsync(written) == 0)
+            guard rename(temporary, path) == 0 else { throw PrivateFile.unwritten(path, errno) }
+            try PrivateFile.syncDirectory(of: path)
+        }
+
+        private static func begin(_ path: String) throws(LocatedError) -> (file: Int32, temporary: String?) {
+            if PrivateFile.isStream(path) { return (try PrivateFile.openStream(path), nil) }
+            let opened = try PrivateFile.openTemporary(beside: path, mode: 0o600)
+            return (opened.file, opened.path)
         }
     }
 
@@ -115,9 +155,23 @@ package enum PrivateFile {
         return kind == S_IFCHR || kind == S_IFLNK && (path.hasPrefix("/dev/") || path.hasPrefix("/proc/"))
     }
 
-    private static func writeInto(_ path: String, _ text: String) throws(LocatedError) {
+    private static func openTemporary(
+        beside path: String, mode: UInt32
+    ) throws(LocatedError) -> (file: Int32, path: String) {
+        let temporary = "\(path).\(getpid()).\(UInt32.random(in: .min ... .max)).tmp"
+        let file = open(temporary, O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, mode)
+        guard file >= 0 else { throw unwritten(path, errno) }
+        return (file, temporary)
+    }
+
+    private static func openStream(_ path: String) throws(LocatedError) -> Int32 {
         let file = open(path, O_WRONLY | O_CLOEXEC | O_NOCTTY)
         guard file >= 0 else { throw unwritten(path, errno) }
+        return file
+    }
+
+    private static func writeInto(_ path: String, _ text: String) throws(LocatedError) {
+        let file = try openStream(path)
         try finish(file, path, isGood: writeAll(Array(text.utf8), to: file))
     }
 

@@ -13,20 +13,38 @@ package enum TextFile {
 
     /// The bytes of a file that may be no text; more than `limit` are refused.
     package static func bytes(of path: String, limit: Int) throws(LocatedError) -> [UInt8] {
+        var bytes: [UInt8] = []
+        try walk(path, limit: limit) { (block: ArraySlice<UInt8>) throws(LocatedError) in bytes += block }
+        return bytes
+    }
+
+    /// Hands over the text of a file that may be larger than memory, in pieces of UTF-8 without a byte-order mark. It
+    /// accepts what `read` does.
+    package static func readInPieces(_ path: String, limit: Int, take: ([UInt8]) -> Void) throws(LocatedError) {
+        var decoder = TextDecoder(source: path)
+        try walk(path, limit: limit) { (block: ArraySlice<UInt8>) throws(LocatedError) in
+            take(try decoder.add(block))
+        }
+        take(try decoder.finish())
+    }
+
+    private static func walk(
+        _ path: String, limit: Int, take: (ArraySlice<UInt8>) throws(LocatedError) -> Void
+    ) throws(LocatedError) {
         let file = open(path, O_RDONLY | O_CLOEXEC)
         guard file >= 0 else { throw LocatedError(path, "cannot be opened: \(SystemError.phrase)") }
         defer { close(file) }
-        var bytes: [UInt8] = []
+        var size = 0
         var chunk = [UInt8](repeating: 0, count: 16 * 1024)
         while true {
             let count = Glibc.read(file, &chunk, chunk.count)
             if count < 0, errno == EINTR { continue }
             guard count >= 0 else { throw LocatedError(path, "cannot be read: \(SystemError.phrase)") }
-            if count == 0 { break }
-            bytes += chunk[..<count]
-            guard bytes.count <= limit else { throw LocatedError(path, "has more than \(limit) bytes") }
+            if count == 0 { return }
+            size += count
+            guard size <= limit else { throw LocatedError(path, "has more than \(limit) bytes") }
+            try take(chunk[..<count])
         }
-        return bytes
     }
 
     /// The last lines of a file that may be large; empty if it cannot be read.
@@ -57,8 +75,9 @@ package enum TextFile {
         if bytes.starts(with: [0xFF, 0xFE, 0, 0]) || bytes.starts(with: [0, 0, 0xFE, 0xFF]) {
             throw LocatedError(source, "is UTF-32 text; save it as UTF-8")
         }
-        if bytes.starts(with: [0xFF, 0xFE]) { return try decodeUTF16(bytes, source, low: 0, high: 1) }
-        if bytes.starts(with: [0xFE, 0xFF]) { return try decodeUTF16(bytes, source, low: 1, high: 0) }
+        if bytes.starts(with: [0xFF, 0xFE]) || bytes.starts(with: [0xFE, 0xFF]) {
+            return try decodeUTF16(bytes, source)
+        }
         let isMarked = bytes.starts(with: markOfUTF8) && droppingMark
         guard let text = String(validating: bytes.dropFirst(isMarked ? markOfUTF8.count : 0), as: UTF8.self) else {
             throw notUTF8(bytes, source)
@@ -66,9 +85,10 @@ package enum TextFile {
         return text
     }
 
-    private static func decodeUTF16(
-        _ bytes: [UInt8], _ source: String, low: Int, high: Int
-    ) throws(LocatedError) -> String {
+    /// The bytes begin with a byte-order mark.
+    static func decodeUTF16(_ bytes: [UInt8], _ source: String) throws(LocatedError) -> String {
+        let low = bytes.first == 0xFF ? 0 : 1
+        let high = 1 - low
         let units = stride(from: 2, to: bytes.count - 1, by: 2).map { at in
             UInt16(bytes[at + high]) << 8 | UInt16(bytes[at + low])
         }
@@ -79,7 +99,7 @@ package enum TextFile {
     }
 
     /// Names the first line that is wrong: a legacy code page differs only where a letter is not English.
-    private static func notUTF8(_ bytes: [UInt8], _ source: String) -> LocatedError {
+    static func notUTF8(_ bytes: [UInt8], _ source: String, firstLine: Int = 1) -> LocatedError {
         // These bytes begin a long sequence in ASN.1, and no text.
         if bytes.starts(with: [0x30, 0x81]) || bytes.starts(with: [0x30, 0x82]) {
             return LocatedError(
@@ -93,7 +113,7 @@ package enum TextFile {
         }
         var decoder = UTF8()
         var input = bytes.makeIterator()
-        var line = 1
+        var line = firstLine
         while case .scalarValue(let scalar) = decoder.decode(&input) { line += scalar == "\n" ? 1 : 0 }
         return LocatedError("\(source): line \(line)", "is not UTF-8 text; save the file as UTF-8")
     }

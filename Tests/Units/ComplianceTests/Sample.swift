@@ -45,10 +45,24 @@ enum Sample {
 
     static func source() throws -> ReportSource {
         var source = ReportSource(try state(), now: now)
-        source.keys = [try key("acme/new", 1), try key("acme/old", 2, days: 400), try key("zed/rsa", 3, .rsa2048)]
+        let keys = [try key("acme/new", 1), try key("acme/old", 2, days: 400), try key("zed/rsa", 3, .rsa2048)]
+        source.keys = ReportedKeys(keys)
         let callers = ["b", "a"].map { KeyUsage.Caller(version: .first, principal: shop, region: $0, lastUsed: now) }
-        source.usage[source.keys[1].id] = KeyUsage(key: source.keys[1].id, callers: callers)
+        let usage = KeyUsage(key: keys[1].id, callers: callers)
+        source.usage = { $0 == usage.key ? usage : nil }
         return source
+    }
+}
+
+extension ReportedKeys {
+    /// Reads or changes one key of a sample.
+    subscript(position: Int) -> Key {
+        get { Array(self)[position] }
+        set {
+            var keys = Array(self)
+            keys[position] = newValue
+            self = ReportedKeys(keys)
+        }
     }
 }
 

@@ -19,6 +19,22 @@ struct PrivateFileTests {
         #expect(try scratch.names() == ["a"])
     }
 
+    @Test(arguments: [true, false])
+    func `a file in pieces replaces the former one only when it is finished`(isFinished: Bool) throws {
+        let scratch = try TemporaryFolder()
+        let path = "\(scratch.path)/a"
+        try PrivateFile.write("old", to: path, mode: 0o644)
+        do {
+            let writer = try PrivateFile.Writer(replacing: path)
+            for piece in ["ne", "w"] { try writer.append(Array(piece.utf8)) }
+            #expect(try TextFile.read(path, limit: 10) == "old")
+            if isFinished { try writer.finish() }
+        }
+        #expect(try TextFile.read(path, limit: 10) == (isFinished ? "new" : "old"))
+        #expect(PrivateFile.permissions(of: path) == (isFinished ? 0o600 : 0o644))
+        #expect(try scratch.names() == ["a"])
+    }
+
     @Test func `of files that belong together all appear or none`() throws {
         let scratch = try TemporaryFolder()
         let (first, second) = ("\(scratch.path)/a", "\(scratch.path)/b")

@@ -20,6 +20,31 @@ struct TextFileTests {
         #expect(try TextFile.decode(bytes, source: "t", droppingMark: true) == Self.text, "\(name)")
     }
 
+    private static func decode(_ bytes: [UInt8], inPiecesOf size: Int) throws -> [UInt8] {
+        var decoder = TextDecoder(source: "t")
+        var text: [UInt8] = []
+        for start in stride(from: 0, to: bytes.count, by: size) {
+            text += try decoder.add(bytes[start...].prefix(size))
+        }
+        return text + (try decoder.finish())
+    }
+
+    @Test(arguments: forms)
+    func `every form gives the same text in pieces of any size`(name: String, bytes: [UInt8]) throws {
+        for size in 1...bytes.count {
+            #expect(try Self.decode(bytes, inPiecesOf: size) == Array(Self.text.utf8), "\(name), \(size)")
+        }
+    }
+
+    @Test func `a mark of UTF-16 within UTF-8 is refused with its line, wherever a piece begins`() {
+        let bytes = Array("one\ntwo\nthree\n".utf8) + [0xFF, 0xFE] + Array("four and five".utf8)
+        for size in 1...bytes.count {
+            #expect(throws: LocatedError("t: line 4", "is not UTF-8 text; save the file as UTF-8")) {
+                try Self.decode(bytes, inPiecesOf: size)
+            }
+        }
+    }
+
     @Test func `UTF-8 stays byte for byte, with its mark`() throws {
         let bytes = [0xEF, 0xBB, 0xBF] + Array("a".utf8)
         #expect(Array(try TextFile.decode(bytes, source: "t").utf8) == bytes)

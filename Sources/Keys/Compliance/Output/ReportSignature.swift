@@ -13,47 +13,40 @@ package enum ReportSignature {
         package var label: String { "claviger-\(rawValue)-signature-v1:" }
     }
 
-    /// Of a document without its signature, in bytes.
+    /// Of a document without its signature that somebody keeps in memory, in bytes.
     package static let largest = 256 << 20
+    /// Of a report without its signature that is passed on in pages, in bytes.
+    package static let largestInPages = 16 << 30
+    /// More bytes than a signature has, with all that follows it in any format.
+    package static let room = 64 << 10
 
     /// Puts the signature into a document of `Report`. Returns the SHA-256 that was signed.
     package static func sign(_ document: inout [UInt8], with key: HybridSigningKey) throws -> [UInt8] {
-        guard let (place, purpose) = signaturePlace(in: document) else {
+        let digest = try SHA256Digest.hash(document)
+        try sign(digest, in: &document, with: key)
+        return digest
+    }
+
+    /// Puts the signature of a document with this SHA-256 into its last bytes.
+    static func sign(_ digest: [UInt8], in ending: inout [UInt8], with key: HybridSigningKey) throws {
+        guard let (place, purpose) = signaturePlace(in: ending) else {
             throw KMSError(.internalError, "the report has no label")
         }
-        let digest = try SHA256Digest.hash(document)
         let digits = Hexadecimal.encode(try key.sign(digest, purpose: purpose.rawValue))
-        document.replaceSubrange(place, with: digits.utf8)
-        return digest
+        ending.replaceSubrange(place, with: digits.utf8)
     }
 
     /// The holder who signed the document, and the SHA-256 that it signed. Throws `invalidRequest` if none of them did.
     package static func verify(
         _ signed: [UInt8], by holders: [HolderKeys.Entry]
     ) throws(KMSError) -> (signer: HolderKeys.Entry, digest: [UInt8], purpose: Purpose) {
-        // A report has no carriage return of its own, so those that an editor or a shell has added can go.
-        var document = signed.contains(0x0D) ? withoutCarriageReturns(signed) : signed
-        guard let (place, purpose) = signaturePlace(in: document), !place.isEmpty,
-            let signature = Hexadecimal.decode(String(decoding: document[place], as: UTF8.self))
-        else {
-            throw KMSError(
-                .invalidRequest,
-                "the file has no complete signature of a report or a receipt; `key receipt` signs only with --out or "
-                    + "--format")
-        }
-        document.removeSubrange(place)
-        guard let digest = try? SHA256Digest.hash(document) else { throw KMSError(.internalError, "SHA-256 failed") }
-        let signer = holders.first {
-            HybridSignature.isValid(signature, of: digest, purpose: purpose.rawValue, by: $0.publicKeys)
-        }
-        guard let signer else {
-            throw KMSError(.invalidRequest, "the file was changed, or none of these holders signed it")
-        }
-        return (signer, digest, purpose)
+        let verifier = try ReportVerifier()
+        verifier.add(signed)
+        return try verifier.finish(by: holders)
     }
 
     /// The digits behind the last label of any purpose. Text from users may have labels too, but stands before it.
-    private static func signaturePlace(in document: [UInt8]) -> (digits: Range<Int>, purpose: Purpose)? {
+    static func signaturePlace(in document: [UInt8]) -> (digits: Range<Int>, purpose: Purpose)? {
         let labels = Purpose.allCases.map { (purpose: $0, bytes: Array($0.label.utf8)) }
         for begin in document.indices.reversed() where document[begin] == UInt8(ascii: "c") {
             guard let label = labels.first(where: { document[begin...].starts(with: $0.bytes) }) else { continue }
@@ -63,10 +56,5 @@ package enum ReportSignature {
             return (digits.startIndex..<digits.endIndex, label.purpose)
         }
         return nil
-    }
-
-    /// Only those before a line feed: any other one would hide text at a terminal.
-    private static func withoutCarriageReturns(_ bytes: [UInt8]) -> [UInt8] {
-        bytes.indices.compactMap { bytes[$0] == 0x0D && bytes.dropFirst($0 + 1).first == 0x0A ? nil : bytes[$0] }
     }
 }

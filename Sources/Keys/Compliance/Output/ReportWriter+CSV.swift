@@ -17,7 +17,9 @@ extension ReportWriter {
         for (name, value) in report.facts { csv("facts", [.text(name), value], at: pair, of: columns.count) }
         for table in report.tables {
             let places = table.columns.compactMap { columns.firstIndex(of: $0) }
-            table.rows { csv(table.name, $0, at: places, of: columns.count) }
+            let name = table.name
+            let width = columns.count
+            put(rowsOf: table) { writer, row, _ in writer.csv(name, row, at: places, of: width) }
         }
         for table in report.tables where !table.note.isEmpty {
             csv("notes", [.text(table.name), .text(table.note)], at: pair, of: columns.count)

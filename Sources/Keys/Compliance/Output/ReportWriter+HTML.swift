@@ -75,18 +75,14 @@ extension ReportWriter {
         put("<section id=\"\(table.name)\">\n<h2>\(Report.heading(table.name))</h2>\n")
         if !table.note.isEmpty { put("<p class=\"note\">\(escaped(table.note))</p>\n") }
         if let chart = table.chart { html(chart) }
-        var isEmpty = true
-        table.rows { row in
-            if isEmpty {
-                let titles = table.columns.map { "<th scope=\"col\">\(Report.heading($0))</th>" }
-                put("<table>\n<thead><tr>\(titles.joined())</tr></thead>\n<tbody>\n")
-            }
-            isEmpty = false
-            put("<tr>")
-            for value in row { html(value) }
-            put("</tr>\n")
+        let titles = table.columns.map { "<th scope=\"col\">\(Report.heading($0))</th>" }.joined()
+        let hasRows = put(rowsOf: table) { writer, row, isFirst in
+            if isFirst { writer.put("<table>\n<thead><tr>\(titles)</tr></thead>\n<tbody>\n") }
+            writer.put("<tr>")
+            for value in row { writer.html(value) }
+            writer.put("</tr>\n")
         }
-        put(isEmpty ? "<p>None.</p>\n</section>\n" : "</tbody>\n</table>\n</section>\n")
+        put(hasRows ? "</tbody>\n</table>\n</section>\n" : "<p>None.</p>\n</section>\n")
     }
 
     private mutating func html(_ value: Report.Value) {

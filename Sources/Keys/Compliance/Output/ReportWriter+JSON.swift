@@ -14,17 +14,15 @@ extension ReportWriter {
         for table in report.tables {
             put("  \"\(table.name)\": [")
             let keys = table.columns.enumerated().map { "\($0.offset == 0 ? "{" : ", ")\"\($0.element)\": " }
-            var isFirst = true
-            table.rows { row in
-                put(isFirst ? "\n    " : ",\n    ")
-                isFirst = false
+            let hasRows = put(rowsOf: table) { writer, row, isFirst in
+                writer.put(isFirst ? "\n    " : ",\n    ")
                 for (key, value) in zip(keys, row) {
-                    put(key)
-                    json(value)
+                    writer.put(key)
+                    writer.json(value)
                 }
-                put("}")
+                writer.put("}")
             }
-            put(isFirst ? "],\n" : "\n  ],\n")
+            put(hasRows ? "\n  ],\n" : "],\n")
         }
         put("  \"signature\": \"\(report.purpose.label)\"\n}\n")
     }

@@ -20,7 +20,7 @@ extension ReportWriter {
                 }
             }
             line(isEmpty ? ["none"] : titles, widths)
-            table.rows { line($0.map(\.text), widths) }
+            put(rowsOf: table) { [widths] writer, row, _ in writer.line(row.map(\.text), widths) }
         }
         put("\n\(report.purpose.label)\n")
     }

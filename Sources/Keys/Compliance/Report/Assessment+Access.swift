@@ -35,17 +35,17 @@ extension Assessment {
     }
 
     private var grantList: Report.Table {
-        Report.Table("grants", ["key", "grant", "principal", "actions", "when", "until", "issuer", "status"]) { row in
-            for key in keys {
-                for grant in grants(on: key) {
-                    let context = grant.context.map { PairText.text($0.key, $0.value) }
-                    row([
-                        .text(key.name.description), .text(grant.id), .text(grant.principal),
-                        .list(grant.actions.map(\.rawValue)), .list(context + (grant.isContextExact ? ["only"] : [])),
-                        .date(grant.expiresAt), .text(grant.issuer),
-                        .unlessEmpty(source.grantStatus(grant, key)?.description ?? ""),
-                    ])
-                }
+        Report.Table(
+            "grants", ["key", "grant", "principal", "actions", "when", "until", "issuer", "status"], forEach: keys
+        ) { key, row in
+            for grant in grants(on: key) {
+                let context = grant.context.map { PairText.text($0.key, $0.value) }
+                row([
+                    .text(key.name.description), .text(grant.id), .text(grant.principal),
+                    .list(grant.actions.map(\.rawValue)), .list(context + (grant.isContextExact ? ["only"] : [])),
+                    .date(grant.expiresAt), .text(grant.issuer),
+                    .unlessEmpty(source.grantStatus(grant, key)?.description ?? ""),
+                ])
             }
         }
     }
@@ -90,6 +90,8 @@ extension Assessment {
     private var rights: Report.Table {
         let using = Set(ActionGroup.use.actions + [.exportKey, .releaseKey, .publishKey]).subtracting([.generateRandom])
         let relevant = namedStatements.filter { !using.isDisjoint(with: $0.statement.actions.flatMap(\.actions)) }
+        // Where each tenant has statements, no key is compared with those of all tenants.
+        let placesByTenant = Dictionary(grouping: relevant.indices) { relevant[$0].statement.keys.tenant }
         return Report.Table(
             "keys", ["key", "allowedBy", "forbiddenBy", "grantedTo", "tags"],
             note:
@@ -97,7 +99,10 @@ extension Assessment {
                 + "for its own principals, actions and context; `claviger policy explain` decides one case.", of: keys
         ) { key in
             let target = AccessTarget(key.name, tags: key.tags)
-            let matching = relevant.filter { $0.statement.keys.matches(target) }
+            let general: [Int] = placesByTenant[nil] ?? []
+            let own: [Int] = placesByTenant[key.tenant] ?? []
+            let candidates = (general + own).sorted().map { relevant[$0] }
+            let matching = candidates.filter { $0.statement.keys.matches(target) }
             // The group `read` has getPublicKey, which is no use of a key that has no public half.
             let isSymmetric = key.algorithm == .aes256 || key.purpose == .mac || key.algorithm.isRaw
             var possible = isSymmetric ? using.subtracting([.getPublicKey]) : using
@@ -118,15 +123,13 @@ extension Assessment {
             "uses", ["key", "version", "principal", "region", "lastUsed"],
             note:
                 "The latest \(KeyUsage.maximumCallers) callers of each key. A date may be an hour behind; the audit "
-                + "log has every call."
-        ) { row in
-            for key in keys {
-                for caller in callers(of: key) {
-                    row([
-                        .text(key.name.description), .number(UInt64(caller.version.rawValue)), .text(caller.principal),
-                        .text(caller.region), .date(caller.lastUsed),
-                    ])
-                }
+                + "log has every call.", forEach: keys
+        ) { key, row in
+            for caller in callers(of: key) {
+                row([
+                    .text(key.name.description), .number(UInt64(caller.version.rawValue)), .text(caller.principal),
+                    .text(caller.region), .date(caller.lastUsed),
+                ])
             }
         }
     }

@@ -85,33 +85,29 @@ extension Assessment {
             return "custodians: \(backup.custodians.count); needed to open a backup: \(backup.required); "
                 + "shares not wiped: \(state.escrows.flatMap(\.shares).count { $0.confirmedAt == nil })"
         case .inventory:
-            return "keys: \(keys.count); algorithms: \(Set(keys.map(\.algorithm)).count); "
-                + "imported: \(keys.count(where: \.isImported)); exportable: \(keys.count(where: \.isExportable)); "
-                + "releasable: \(keys.count(where: \.isReleasable))"
+            return "keys: \(keys.count); algorithms: \(totals.algorithms.count); imported: \(totals.imported); "
+                + "exportable: \(totals.exportable); releasable: \(totals.releasable)"
         case .strength:
-            let live = keys.lazy.filter(\.hasMaterial).map(\.algorithm)
-            return "weakest key: \(live.compactMap(\.strength).min().map { "\($0) bits" } ?? "none"); "
-                + "post-quantum: \(live.count(where: \.isPostQuantum)) of \(live.count)"
+            let weakest = totals.live.keys.compactMap(\.strength).min().map { "\($0) bits" } ?? "none"
+            let postQuantum = totals.live.filter { $0.key.isPostQuantum }.values.reduce(0, +)
+            let live = totals.live.values.reduce(0, +)
+            return "weakest key: \(weakest); post-quantum: \(postQuantum) of \(live)"
         case .rotation:
-            return "keys with a rotation policy: \(keys.count { rotation(of: $0) != RotationPolicy() }) of "
-                + "\(keys.count); rotated at least once: \(keys.count { $0.primary > .first })"
+            return "keys with a rotation policy: \(totals.withRotationPolicy) of \(keys.count); "
+                + "rotated at least once: \(totals.rotated)"
         case .retirement:
-            var counts: [KeyStatus: Int] = [:]
-            for key in keys {
-                for version in key.versions { counts[key.status(of: version, at: now), default: 0] += 1 }
-            }
             let retired: [KeyStatus] = [
                 .deactivated, .archived, .compromised, .expired, .pendingDestruction, .destroyed,
             ]
-            return "versions " + retired.map { "\($0.text): \(counts[$0] ?? 0)" }.joined(separator: "; ")
+            return "versions " + retired.map { "\($0.text): \(totals.versions[$0] ?? 0)" }.joined(separator: "; ")
         case .rights:
             let effects = source.policies.flatMap(\.statements).map(\.effect)
             return "statements that allow: \(effects.count { $0 == .allow }); that forbid: "
-                + "\(effects.count { $0 == .forbid }); grants: \(keys.reduce(0) { $0 + grants(on: $1).count })"
+                + "\(effects.count { $0 == .forbid }); grants: \(totals.grants)"
         case .approval:
             return "approvers: \(source.approvers.members.count); approvals needed: \(source.approvers.required)"
         case .use:
-            return "keys with a recorded use: \(keys.count { !callers(of: $0).isEmpty }) of \(keys.count); "
+            return "keys with a recorded use: \(totals.used) of \(keys.count); "
                 + "limits for flagged principals: \(source.limits.count { $0.scope == .flagged })"
         }
     }

@@ -14,17 +14,18 @@ extension Assessment {
     var copyVerdict: String {
         var imported = 0
         var delivered = 0
+        var released = 0
         var answers: [ExportEvidence.Answer: Int] = [:]
-        for key in keys where key.isImported || key.isExportable {
+        for key in keysWithCopies {
+            if key.isReleasable, !releases(of: key).isEmpty { released += 1 }
+            guard key.isImported || key.isExportable else { continue }
             imported += key.versions.count(where: key.wasImported(_:))
             delivered += key.versions.count { !$0.deliveries.isEmpty }
             for version in key.versions { answers[evidence(of: version, in: key).answer, default: 0] += 1 }
         }
-        let releasable = keys.filter(\.isReleasable)
-        let released = releasable.count { !releases(of: $0).isEmpty }
         let counts: [(count: Int, what: String)] = [
             (answers[.yes] ?? 0, "exported"), (answers[.unknown] ?? 0, "with unknown exports"), (imported, "imported"),
-            (released, "released"), (releasable.count - released, "releasable without a recorded release"),
+            (released, "released"), (totals.releasable - released, "releasable without a recorded release"),
             (delivered, "given to partners"),
         ]
         return counts.filter { $0.count > 0 }.map { "\(Report.counted($0.count, "version")) \($0.what)" }
@@ -35,21 +36,20 @@ extension Assessment {
     var releasedKeys: Report.Table {
         Report.Table(
             "releasableKeys", ["key", "id", "names", "state"] + KeyUsage.Caller.releaseColumns,
-            note: KeyUsage.Caller.releaseNote
-        ) { row in
-            for key in keys where key.isReleasable {
-                let subject: [Report.Value] = [
-                    .text(key.name.description), .text(key.id.description), .list(key.objectNames),
-                    .text(key.status(at: now).text),
-                ]
-                let releases = releases(of: key)
-                if releases.isEmpty { row(subject + [.absent, .absent, .absent]) }
-                for release in releases { row(subject + release.releaseCells) }
-            }
+            note: KeyUsage.Caller.releaseNote, forEach: keysWithCopies
+        ) { key, row in
+            guard key.isReleasable else { return }
+            let subject: [Report.Value] = [
+                .text(key.name.description), .text(key.id.description), .list(key.objectNames),
+                .text(key.status(at: now).text),
+            ]
+            let releases = releases(of: key)
+            if releases.isEmpty { row(subject + [.absent, .absent, .absent]) }
+            for release in releases { row(subject + release.releaseCells) }
         }
     }
 
-    private func releases(of key: Key) -> [KeyUsage.Caller] { source.usage[key.id]?.releases ?? [] }
+    private func releases(of key: Key) -> [KeyUsage.Caller] { source.usage(key.id)?.releases ?? [] }
 
     func evidence(of version: KeyVersion, in key: Key) -> ExportEvidence {
         ExportEvidence(of: version, in: key, lifecycle: state.lifecycle)
@@ -59,19 +59,17 @@ extension Assessment {
         Report.Table(
             "outsideCopies", ["key", "version", "state", "importedAt", "exported", "exportCount", "exportSummary"],
             note: "Versions that were imported or exported, or whose exports are unknown. Destroying a version does "
-                + "not reach a copy outside the placement."
-        ) { row in
-            for key in keys {
-                for version in key.versions {
-                    let exports = evidence(of: version, in: key)
-                    let isImported = key.wasImported(version)
-                    guard isImported || exports.answer != .no else { continue }
-                    row([
-                        .text(key.name.description), .number(UInt64(version.number.rawValue)),
-                        .text(key.status(of: version, at: now).text), .date(isImported ? version.createdAt : nil),
-                        .text(exports.answer.rawValue), .number(exports.history.count), .text(exports.summary),
-                    ])
-                }
+                + "not reach a copy outside the placement.", forEach: keysWithCopies
+        ) { key, row in
+            for version in key.versions {
+                let exports = evidence(of: version, in: key)
+                let isImported = key.wasImported(version)
+                guard isImported || exports.answer != .no else { continue }
+                row([
+                    .text(key.name.description), .number(UInt64(version.number.rawValue)),
+                    .text(key.status(of: version, at: now).text), .date(isImported ? version.createdAt : nil),
+                    .text(exports.answer.rawValue), .number(exports.history.count), .text(exports.summary),
+                ])
             }
         }
     }
@@ -79,15 +77,14 @@ extension Assessment {
     private var exports: Report.Table {
         Report.Table(
             "recordedExports", ["key", "version"] + KeyExport.columns,
-            note: "\(KeyExport.note) The table of outside copies says where exports may be missing."
-        ) { row in
-            for key in keys {
-                for version in key.versions {
-                    let subject: [Report.Value] = [
-                        .text(key.name.description), .number(UInt64(version.number.rawValue)),
-                    ]
-                    for export in version.exports?.listed ?? [] { row(subject + export.cells) }
-                }
+            note: "\(KeyExport.note) The table of outside copies says where exports may be missing.",
+            forEach: keysWithCopies
+        ) { key, row in
+            for version in key.versions {
+                let subject: [Report.Value] = [
+                    .text(key.name.description), .number(UInt64(version.number.rawValue)),
+                ]
+                for export in version.exports?.listed ?? [] { row(subject + export.cells) }
             }
         }
     }

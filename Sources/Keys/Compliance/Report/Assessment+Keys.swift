@@ -30,18 +30,16 @@ extension Assessment {
         Report.Table(
             "retiredVersions", ["key", "version", "state", "compromised", "destroyAfter", "destroyed"],
             note: "Versions that are compromised, have an end date or are destroyed. `claviger key receipt` says "
-                + "from when a destroyed one is in no store and no backup."
-        ) { row in
-            for key in keys {
-                for version in key.versions
-                where version.state.isEnding || version.state == .compromised || version.expiry != nil {
-                    row([
-                        .text(key.name.description), .number(UInt64(version.number.rawValue)),
-                        .text(key.status(of: version, at: now).text),
-                        .date(version.compromisedAt), .date(version.deadlines.map(\.date).min()),
-                        .date(version.destruction?.destroyedAt),
-                    ])
-                }
+                + "from when a destroyed one is in no store and no backup.", forEach: keys
+        ) { key, row in
+            for version in key.versions
+            where version.state.isEnding || version.state == .compromised || version.expiry != nil {
+                row([
+                    .text(key.name.description), .number(UInt64(version.number.rawValue)),
+                    .text(key.status(of: version, at: now).text),
+                    .date(version.compromisedAt), .date(version.deadlines.map(\.date).min()),
+                    .date(version.destruction?.destroyedAt),
+                ])
             }
         }
     }
@@ -52,17 +50,18 @@ extension Assessment {
             ["algorithm", "purpose", "strength", "postQuantum", "keys", "versions", "oldestDays", "maxAge"],
             note: "Without what is destroyed. The strength is in bits; the age is that of primary versions."
         ) { row in
-            let groups = Dictionary(grouping: keys.indices.filter { keys[$0].hasMaterial }) { keys[$0].algorithm }
+            var groups: [Algorithm: [KeyPurpose: AlgorithmGroup]] = [:]
+            for key in keys where key.hasMaterial {
+                groups[key.algorithm, default: [:]][key.purpose, default: AlgorithmGroup()].add(key)
+            }
             for algorithm in Algorithm.allCases {
                 for purpose in algorithm.purposes {
-                    let group = (groups[algorithm] ?? []).lazy.map { keys[$0] }.filter { $0.purpose == purpose }
-                    guard !group.isEmpty else { continue }
+                    guard let group = groups[algorithm]?[purpose] else { continue }
                     row([
                         .text(algorithm.rawValue), .text(purpose.rawValue),
                         algorithm.strength.map { .count($0) } ?? .absent,
-                        .flag(algorithm.isPostQuantum), .count(group.count),
-                        .count(group.reduce(0) { $0 + $1.versions.count { $0.state != .destroyed } }),
-                        days(since: group.compactMap { $0.primaryVersion?.activatedAt }.min()),
+                        .flag(algorithm.isPostQuantum), .count(group.keys), .count(group.versions),
+                        days(since: group.oldestActivation),
                         .text(TimeText.period(policy.maxAge(of: algorithm))),
                     ])
                 }
@@ -89,16 +88,31 @@ extension Assessment {
     }
 
     private var objectedKeys: Report.Table {
-        Report.Table("keysWithFindings", ["key", "algorithm", "ageDays", "findings", "tags"]) { row in
-            for key in keys {
-                let found = objections(to: key).filter { !Topic.retirement.checks.contains($0) }
-                guard !found.isEmpty else { continue }
-                row([
-                    .text(key.name.description), .text(key.algorithm.rawValue),
-                    days(since: key.primaryVersion?.activatedAt), .list(found.map(\.rawValue)), .tags(key.tags),
-                ])
-            }
+        Report.Table("keysWithFindings", ["key", "algorithm", "ageDays", "findings", "tags"], forEach: keys) {
+            key, row in
+            let found = objections(to: key).filter { !Topic.retirement.checks.contains($0) }
+            guard !found.isEmpty else { return }
+            row([
+                .text(key.name.description), .text(key.algorithm.rawValue),
+                days(since: key.primaryVersion?.activatedAt), .list(found.map(\.rawValue)), .tags(key.tags),
+            ])
         }
+    }
+}
+
+/// The keys of one algorithm and purpose.
+private struct AlgorithmGroup {
+    private(set) var keys = 0
+    /// Those that are not destroyed.
+    private(set) var versions = 0
+    /// Of a primary version, in milliseconds since 1970.
+    private(set) var oldestActivation: Int64?
+
+    mutating func add(_ key: Key) {
+        keys += 1
+        versions += key.versions.count { $0.state != .destroyed }
+        guard let activation = key.primaryVersion?.activatedAt else { return }
+        oldestActivation = min(oldestActivation ?? activation, activation)
     }
 }
 

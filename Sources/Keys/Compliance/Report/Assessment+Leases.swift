@@ -64,7 +64,7 @@ extension Assessment {
         Report.Table(
             "leases", ["lease", "account", "principal", "state", "created", "until"],
             note: "The account of an ended lease may work until its database has confirmed the removal.",
-            of: source.leases.filter { isReported($0.tenant) }
+            ofMany: source.leases.filter { isReported($0.tenant) }
         ) { lease in
             [
                 fullName(lease.id.description, of: lease.tenant), .text(lease.account), .text(lease.principal),

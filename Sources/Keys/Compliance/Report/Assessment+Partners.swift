@@ -27,11 +27,17 @@ extension Assessment {
 
     /// The part of the evidence for locations that is about partners; empty if none may have a copy.
     var partnerEvidence: String {
-        let holding = keys.flatMap { key in key.publications.filter { key.mayHaveCopy(at: $0.partner) } }
-        guard !holding.isEmpty else { return "" }
-        let laws = holding.flatMap(sites(of:)).flatMap { $0.jurisdictions + $0.operatedUnder }
-        return "; partners with copies: \(Set(holding.map(\.partner)).count); as declared, those are under: "
-            + Set(laws).sorted().joined(separator: ", ")
+        var holders: Set<String> = []
+        var laws: Set<String> = []
+        for key in keysWithCopies {
+            for publication in key.publications where key.mayHaveCopy(at: publication.partner) {
+                holders.insert(publication.partner)
+                for site in sites(of: publication) { laws.formUnion(site.jurisdictions + site.operatedUnder) }
+            }
+        }
+        guard !holders.isEmpty else { return "" }
+        return "; partners with copies: \(holders.count); as declared, those are under: "
+            + laws.sorted().joined(separator: ", ")
     }
 
     /// The site to which the key was last delivered, and what the partner has declared for it since.
@@ -53,17 +59,15 @@ extension Assessment {
         Report.Table(
             "publications",
             ["key", "partner", "state", "actions", "lease", "leaseEnds", "published", "publishedBy", "ended"],
-            note: "Only an honest partner keeps to the actions and the lease."
-        ) { row in
-            for key in keys {
-                for publication in key.publications {
-                    row([
-                        .text(key.name.description), .text(publication.partner), .text(stateText(of: publication)),
-                        .list(publication.terms.actions.map(\.rawValue)),
-                        .text(TimeText.period(publication.terms.leaseLength)), .date(publication.lease?.date),
-                        .date(publication.publishedAt), .text(publication.publishedBy), .date(publication.endedAt),
-                    ])
-                }
+            note: "Only an honest partner keeps to the actions and the lease.", forEach: keysWithCopies
+        ) { key, row in
+            for publication in key.publications {
+                row([
+                    .text(key.name.description), .text(publication.partner), .text(stateText(of: publication)),
+                    .list(publication.terms.actions.map(\.rawValue)),
+                    .text(TimeText.period(publication.terms.leaseLength)), .date(publication.lease?.date),
+                    .date(publication.publishedAt), .text(publication.publishedBy), .date(publication.endedAt),
+                ])
             }
         }
     }
@@ -79,7 +83,7 @@ extension Assessment {
                 + "partner is operated is the word of whoever added it. A partner has a row for each declaration."
         ) { row in
             var seen: [String: Set<PartnerSite>] = [:]
-            for publication in keys.flatMap(\.publications) {
+            for publication in keysWithCopies.lazy.flatMap(\.publications) {
                 for site in sites(of: publication) where seen[publication.partner, default: []].insert(site).inserted {
                     row([
                         .text(publication.partner), .text(site.trustDomain), .text(Hexadecimal.encode(site.cluster)),
@@ -95,23 +99,24 @@ extension Assessment {
         Report.Table(
             "deliveries", ["key", "version", "state"] + DeliveryEvidence.Line.columns,
             note: DeliveryEvidence.Line.note
-                + " Publications that a restore or a recovery has lost are only in the audit log."
-        ) { row in
-            for key in keys where !key.publications.isEmpty {
-                for version in key.versions {
-                    let subject: [Report.Value] = [
-                        .text(key.name.description), .number(UInt64(version.number.rawValue)),
-                        .text(key.status(of: version, at: now).text),
-                    ]
-                    let given = DeliveryEvidence(of: version, in: key, exports: evidence(of: version, in: key))
-                    for line in given.lines { row(subject + line.cells) }
-                }
+                + " Publications that a restore or a recovery has lost are only in the audit log.",
+            forEach: keysWithCopies
+        ) { key, row in
+            guard !key.publications.isEmpty else { return }
+            for version in key.versions {
+                let subject: [Report.Value] = [
+                    .text(key.name.description), .number(UInt64(version.number.rawValue)),
+                    .text(key.status(of: version, at: now).text),
+                ]
+                let given = DeliveryEvidence(of: version, in: key, exports: evidence(of: version, in: key))
+                for line in given.lines { row(subject + line.cells) }
             }
         }
     }
 
     private var subscriptions: Report.Table {
-        let copies = Dictionary(keys.lazy.filter { $0.origin != nil }.map { ($0.id, $0) }) { first, _ in first }
+        var copies: [KeyID: Key] = [:]
+        for key in keysWithCopies where key.origin != nil { copies[key.id] = key }
         return Report.Table(
             "subscriptions", ["key", "partner", "copyOf", "state", "actions", "versions", "leaseEnds", "created"],
             note: "Copies of partners' keys. Backups leave them out.",

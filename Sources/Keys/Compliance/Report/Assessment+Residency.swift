@@ -109,7 +109,7 @@ extension Assessment {
         let (former, backups) = formerPlaces
         return Report.Table(
             "secrets", ["secret", "created", "formerHolders", "backups", "imported"],
-            note: "Each holder has every secret. Whoever has read a secret may keep it elsewhere too.", of: secrets
+            note: "Each holder has every secret. Whoever has read a secret may keep it elsewhere too.", ofMany: secrets
         ) { secret in
             [
                 name(of: secret), .date(secret.createdAt),

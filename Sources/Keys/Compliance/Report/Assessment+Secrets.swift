@@ -6,7 +6,7 @@ extension Assessment {
         Report.Table(
             "secrets", ["secret", "current", "readable", "deleted", "ageDays"],
             note: "The age is that of the current version. A deleted version can return until it is destroyed.",
-            of: secrets
+            ofMany: secrets
         ) {
             [
                 name(of: $0), .number($0.currentVersion), .count($0.readableVersions),
@@ -50,7 +50,7 @@ extension Assessment {
         return Report.Table(
             "secrets", ["secret", "allowedBy", "forbiddenBy"],
             note: "Statements that select the secret and name readSecret. Each holds for its own principals.",
-            of: secrets
+            ofMany: secrets
         ) { secret in
             let target = AccessTarget(placement: state.rule.name, tenant: secret.tenant, secret: secret.path)
             let matching = relevant.filter { $0.statement.selects(target, for: .readSecret) }

@@ -72,6 +72,8 @@ package struct Report {
         var chart: DrillChart?
         /// Makes the rows one by one, so that those of all keys are never in memory together.
         let rows: (_ row: ([Value]) -> Void) -> Void
+        /// The same rows, for a table that may be too long to keep as text.
+        var parts: Parts?
 
         init(_ name: String, _ columns: [String], note: String = "", rows: @escaping (([Value]) -> Void) -> Void) {
             self.name = name

@@ -29,11 +29,12 @@ package struct ReportedCredential: Sendable {
 package struct ReportSource: Sendable {
     package var state: PlacementState
     /// By name.
-    package var keys: [Key] = []
+    package var keys = ReportedKeys()
     package var tenants: [Tenant] = []
     package var policies: [Policy] = []
     package var grants: [KeyID: [Grant]] = [:]
-    package var usage: [KeyID: KeyUsage] = [:]
+    /// Nil for a key without a recorded use.
+    package var usage: @Sendable (KeyID) -> KeyUsage? = { _ in nil }
     package var limits: [RateLimit] = []
     package var credentials: [ReportedCredential] = []
     /// By tenant and path.

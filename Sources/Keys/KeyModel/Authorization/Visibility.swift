@@ -34,21 +34,30 @@ package struct Visibility: Sendable {
 
     /// The policies with only those statements that select one of the visible `keys`, or nothing but visible keys.
     /// A statement that selects a tenant's secrets requires that the whole tenant is shown.
-    package func filter(_ all: [Policy], keys: [Key]) -> [Policy] {
-        let byTenant = Dictionary(grouping: keys, by: \.tenant)
-        let whole = AccessTarget(placement: placement)
+    /// The keys are walked once.
+    package func filter(_ all: [Policy], keys: some Sequence<Key>) -> [Policy] {
+        var unmatched = all.flatMap(\.statements).filter { shows(withoutKeys: $0) == nil }.map(\.keys)
+        for key in keys {
+            guard !unmatched.isEmpty else { break }
+            let target = AccessTarget(key.name, tags: key.tags)
+            unmatched.removeAll { $0.matches(target) }
+        }
+        let hiddenSelectors = Set(unmatched)
         return all.compactMap { policy in
             var shown = Policy(name: policy.name, version: policy.version, statements: [], changedAt: policy.changedAt)
-            shown.statements = policy.statements.filter { statement in
-                if let tenant = statement.secrets?.tenant, statement.keys == .any {
-                    return shows(AccessTarget(placement: placement, tenant: tenant))
-                }
-                if shows(statement.keys.sample(within: whole)) { return true }
-                let candidates = statement.keys.tenant.map { byTenant[$0] ?? [] } ?? keys
-                return candidates.contains { statement.keys.matches(AccessTarget($0.name, tags: $0.tags)) }
+            shown.statements = policy.statements.filter {
+                shows(withoutKeys: $0) ?? !hiddenSelectors.contains($0.keys)
             }
             return shown.statements.isEmpty ? nil : shown
         }
+    }
+
+    /// Nil where the answer depends on whether the statement selects a visible key.
+    private func shows(withoutKeys statement: PolicyStatement) -> Bool? {
+        if let tenant = statement.secrets?.tenant, statement.keys == .any {
+            return shows(AccessTarget(placement: placement, tenant: tenant))
+        }
+        return shows(statement.keys.sample(within: AccessTarget(placement: placement))) ? true : nil
     }
 
     private func request(about target: AccessTarget) -> AccessRequest {

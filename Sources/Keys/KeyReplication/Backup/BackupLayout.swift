@@ -82,14 +82,13 @@ struct BackupLayout {
             }
         }
         ages.sort { ($0.createdAt, $0.id) < ($1.createdAt, $1.id) }
-        var usage = [KeyID: Int](minimumCapacity: image.usageRows.count)
-        for slot in image.usageRows.indices { usage[image.usageRows.id(at: slot)] = slot }
+        let usage = UsageSlots(image.usageRows)
         var runs: [BackupRuns.Run] = []
         for start in stride(from: 0, to: ages.count, by: Self.keysInRun) {
             let keys = ages[start...].prefix(Self.keysInRun)
             runs.append(.keys(keys.map(\.slot)))
             // Uses change hourly, so they stand apart.
-            let used = keys.compactMap { usage[$0.id] }
+            let used = keys.compactMap { usage.slot(of: $0.id) }
             if !used.isEmpty { runs.append(.usage(used)) }
         }
         return runs
@@ -98,22 +97,21 @@ struct BackupLayout {
     /// Resources stand in the order of their rows in the store, so that stored bodies are read in one sweep. About one
     /// row key in 1,024 ends a run, so that a new or deleted resource does not shift all later runs.
     private var resourceRuns: [BackupRuns.Run] {
-        let rows = image.backedUpResources.map { resource in
-            let firstPart = resource.storedBody.map { RowKey.part(0, of: resource.id, body: $0) }
-            return (key: firstPart ?? RowKey.resource(resource.id), resource: resource)
-        }
-        var runs: [BackupRuns.Run] = []
-        var run: [Resource] = []
-        var totals = ResourceTotals.zero
-        let sorted = rows.sorted { $0.key.lexicographicallyPrecedes($1.key) }
         // The restore of a tenant adds a secret only under its mount, and a value only to a secret that lists it.
         let mountKind = ResourceCatalog.shipped.kind(named: "mount")?.number
-        let mounts = sorted.filter { $0.resource.id.kind == mountKind }
-        let secrets = sorted.filter { $0.resource.id.kind == .secret }
-        let others = sorted.filter { $0.resource.id.kind != mountKind && $0.resource.id.kind != .secret }
-        for row in mounts + secrets + others {
-            run.append(row.resource)
-            totals += ResourceTotals(of: row.resource)
+        var rows = image.backedUpEntries.map { entry -> (rank: Int, key: [UInt8], entry: ResourceIndex.Entry) in
+            let id = entry.resource.id
+            let firstPart = entry.resource.storedBody.map { RowKey.part(0, of: id, body: $0) }
+            let rank = id.kind == mountKind ? 0 : id.kind == .secret ? 1 : 2
+            return (rank, firstPart ?? RowKey.resource(id), entry)
+        }
+        rows.sort { $0.rank == $1.rank ? $0.key.lexicographicallyPrecedes($1.key) : $0.rank < $1.rank }
+        var runs: [BackupRuns.Run] = []
+        var run: [ResourceIndex.Entry] = []
+        var totals = ResourceTotals.zero
+        for row in rows {
+            run.append(row.entry)
+            totals += ResourceTotals(of: row.entry.resource)
             let isBoundary = row.key[31] == 0 && row.key[32] < 64
             guard isBoundary || totals.memoryBytes + totals.storedBytes >= Self.resourceRunBytes else { continue }
             runs.append(.resources(exchange(&run, with: [])))

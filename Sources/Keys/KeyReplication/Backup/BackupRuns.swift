@@ -9,7 +9,7 @@ package struct BackupRuns: Sendable {
         case keys([Int])
         case usage([Int])
         /// Each resource is preceded by the parts of its stored body.
-        case resources([Resource])
+        case resources([ResourceIndex.Entry])
     }
 
     private let image: KeyImage
@@ -38,9 +38,9 @@ package struct BackupRuns: Sendable {
         case .usage(let slots):
             let usage: [KeyUsage] = slots.compactMap { image.view.decode(image.usageRows[$0]) }
             return usage.flatMap(BackupChunks.items)
-        case .resources(let resources):
+        case .resources(let entries):
             var items: [BackupItem] = []
-            for resource in resources { items += try parts(of: resource) + [.resource(resource)] }
+            for entry in entries { items += try parts(of: entry.resource) + [.resource(entry.resource)] }
             return items
         }
     }

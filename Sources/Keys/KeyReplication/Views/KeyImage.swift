@@ -51,6 +51,8 @@ package struct KeyImage: Sendable {
     package var keyCount: Int { keyRows.count }
     /// In the order of their names. Decodes all of them.
     package var keys: [Key] { order.all.compactMap { view.decode(keyRows[Int($0)]) } }
+    /// The slots of the keys in the order of their names.
+    package var keySlots: [UInt32] { order.all }
     /// By name.
     package var tenants: [Tenant] { Array(tenantsByName.values).sorted { $0.name < $1.name } }
     package var grants: [KeyID: [Grant]] { access.grants }
@@ -59,9 +61,26 @@ package struct KeyImage: Sendable {
 
     /// In the order of their ids.
     package var resources: [Resource] { resourceList.all.map(\.resource) }
-    /// Those that a backup has.
-    package var backedUpResources: [Resource] {
-        resources.filter { view.resourceCatalog.kind($0.id.kind)?.has(.backedUp) == true }
+    /// The resources that a backup has, without a copy of each.
+    var backedUpEntries: [ResourceIndex.Entry] {
+        resourceList.all.filter { view.resourceCatalog.kind($0.resource.id.kind)?.has(.backedUp) == true }
+    }
+
+    /// What `pick` makes of the resources, in the order of their ids. The others are not copied.
+    package func resources<Value>(pickedBy pick: (Resource) -> Value?) -> [Value] {
+        resourceList.all.compactMap { pick($0.resource) }
+    }
+
+    /// Decodes one of `keySlots`. Nil for a row that cannot be read, which sets the view's `damage`.
+    package func key(at slot: Int) -> Key? { view.decode(keyRows[slot]) }
+
+    /// Indexes the usage of all keys, and returns what decodes that of one key.
+    package func indexUsage() -> @Sendable (KeyID) -> KeyUsage? {
+        let slots = UsageSlots(usageRows)
+        return { [view] id in
+            guard let slot = slots.slot(of: id) else { return nil }
+            return view.decode(slots.rows[slot])
+        }
     }
 
     /// Decodes all of it.
@@ -70,4 +89,17 @@ package struct KeyImage: Sendable {
         for slot in usageRows.indices { usage[usageRows.id(at: slot)] = view.decode(usageRows[slot]) }
         return usage
     }
+}
+
+/// Finds the usage rows of an image by the ids of their keys.
+struct UsageSlots: Sendable {
+    let rows: PagedRows
+    private var index = SlotIndex()
+
+    init(_ rows: PagedRows) {
+        self.rows = rows
+        for slot in rows.indices { index.insert(slot, hash: rows.id(at: slot).hashValue) }
+    }
+
+    func slot(of id: KeyID) -> Int? { index.first(hash: id.hashValue) { rows.id(at: $0) == id } }
 }

@@ -11,6 +11,6 @@ extension KeyView {
 extension KeyImage {
     /// As `KeyView.subscriptions`.
     package var subscriptions: [Subscription] {
-        resources.filter { $0.id.kind == .subscription }.compactMap(Subscription.init(stored:))
+        resources(pickedBy: { $0.id.kind == .subscription ? Subscription(stored: $0) : nil })
     }
 }

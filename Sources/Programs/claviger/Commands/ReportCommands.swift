@@ -49,14 +49,18 @@ struct ReportCommand: ParsableCommand {
                 // The node reads it too, and could not name the file.
                 _ = try CompliancePolicy(parsing: request.policy, source: path)
             }
-            let (bytes, count) = try await federation.use { try await $0.report(request, limit: largestFile) }
-            try ReportCommand.write(bytes, as: format, to: out?.text)
+            request.sizeLimit = UInt64(ReportSignature.largestInPages)
+            let output = ReportOutput(format: format, path: out?.text)
+            let count = try await federation.use { client in
+                try await client.report(request, limit: largestFile) { page, size in try output.add(page, of: size) }
+            }
+            try output.finish()
             if strict, count > 0 { throw CommandFailure("the report has \(count) finding\(count == 1 ? "" : "s")") }
         }
     }
 
     /// A report with its signature.
-    private static let largestFile = ReportSignature.largest + 64 * 1024
+    private static let largestFile = ReportSignature.largestInPages + ReportSignature.room
 
     /// Writes a signed report or receipt to a file, or to standard output.
     static func write(_ bytes: [UInt8], as format: ReportFormat, to path: String?) throws {
@@ -141,16 +145,18 @@ struct ReportCommand: ParsableCommand {
 
         func run() throws {
             let trusted = try HolderKeys(parsing: TextFile.read(keys, limit: HolderKeys.largest), source: keys)
+            let verifier = try ReportVerifier()
             // UTF-16 takes twice the room.
-            let text = try TextFile.read(report, limit: 2 * largestFile, droppingMark: true)
+            try TextFile.readInPieces(report, limit: 2 * largestFile) { verifier.add($0) }
             let found: (signer: HolderKeys.Entry, digest: [UInt8], purpose: ReportSignature.Purpose)
             do {
-                found = try ReportSignature.verify(Array(text.utf8), by: trusted.holders)
+                found = try verifier.finish(by: trusted.holders)
             } catch {
                 throw CommandFailure("\(report): not verified: \(error.message)")
             }
             // A node can hold several placements, and signs for all with the same keys.
-            if let subject = DocumentPlacement.find(in: text, purpose: found.purpose), subject != trusted.placement {
+            let subject = DocumentPlacement.find(in: verifier.beginning, purpose: found.purpose)
+            if let subject, subject != trusted.placement {
                 throw CommandFailure(
                     "\(report): not verified: it is about placement \(subject), but \(keys) has the keys of "
                         + "\(trusted.placement); get the right keys with 'claviger report public-keys \(subject)'")

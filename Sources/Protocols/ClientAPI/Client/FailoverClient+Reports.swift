@@ -13,26 +13,26 @@ package enum ReportMethod: String, CaseIterable, Sendable {
 }
 
 extension FailoverClient {
-    /// Has a holder make a report, and reads all of it; more than `limit` bytes are refused.
+    /// Has a holder make a report, and hands over its pages in order, each with the size of the whole report. More than
+    /// `limit` bytes are refused. Returns the number of findings.
     package func report(
-        _ request: Claviger_V1_CreateReportRequest, limit: Int
-    ) async throws(ClientError) -> (bytes: [UInt8], findingCount: UInt64) {
+        _ request: Claviger_V1_CreateReportRequest, limit: Int, take: (_ page: [UInt8], _ size: Int) throws -> Void
+    ) async throws -> UInt64 {
         let made: Claviger_V1_CreateReportResponse = try await ask(
             .createReport, request, .holders(placement: request.placement, isWrite: false))
         var next = Claviger_V1_ReadReportRequest.with {
             $0.placement = request.placement
             $0.id = made.id
         }
-        var bytes: [UInt8] = []
         while true {
-            next.offset = UInt64(bytes.count)
             let page: Claviger_V1_ReadReportResponse = try await ask(
                 .readReport, next, .node(made.node, placement: request.placement))
-            bytes += page.data
-            guard page.size <= limit, bytes.count <= page.size else {
+            next.offset += UInt64(page.data.count)
+            guard page.size <= limit, next.offset <= page.size else {
                 throw ClientError(.internalError, "node \(made.node) sent more data than a report may contain")
             }
-            if page.size > 0, bytes.count == page.size { return (bytes, page.findingCount) }
+            if !page.data.isEmpty { try take(Array(page.data), Int(page.size)) }
+            if page.size > 0, next.offset == page.size { return page.findingCount }
         }
     }
 

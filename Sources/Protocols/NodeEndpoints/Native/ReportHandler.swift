@@ -38,7 +38,8 @@ package struct ReportHandler: NativeHandler {
             }
             let format = try Self.format(named: request.format)
             let id = try await reports.create(
-                kind, as: format, of: request.placement, tenant: request.tenant, policy: request.policy, in: context)
+                kind, as: format, of: request.placement, tenant: request.tenant, policy: request.policy,
+                sizeLimit: request.sizeLimit, in: context)
             return Claviger_V1_CreateReportResponse.with {
                 $0.id = .init(id)
                 $0.node = reports.node

@@ -20,7 +20,7 @@ import YAMLGuard
 /// What people write, and what names them.
 enum DocumentDecoders {
     static let all: [FuzzedDecoder] =
-        [policy, compliancePolicy, holderKeys, drill, topology, plugin, seals, keyName, spiffeID]
+        [policy, compliancePolicy, holderKeys, drill, topology, plugin, seals, keyName, spiffeID, textInPieces]
         + DatabaseFileDecoders.all
 
     private static let compliancePolicy = FuzzedDecoder(
@@ -48,6 +48,23 @@ enum DocumentDecoders {
             for format in ReportFormat.allCases { _ = try record.report(.init()).document(as: format) }
             return .accepted
         })
+
+    private static let textInPieces = FuzzedDecoder(
+        "text-in-pieces", from: "an operator", shape: .text,
+        seeds: { [Array("a report on k\u{e4}se\n".utf8)] },
+        examine: { input in
+            let whole = (try? TextFile.decode(input, source: "file", droppingMark: true)).map { Array($0.utf8) }
+            guard (try? decodeInPieces(input)) == whole else { throw FuzzFinding("the pieces give another text") }
+            return whole == nil ? .refused : .accepted
+        })
+
+    private static func decodeInPieces(_ input: [UInt8]) throws -> [UInt8] {
+        var decoder = TextDecoder(source: "file")
+        var text: [UInt8] = []
+        for start in stride(from: 0, to: input.count, by: 3) { text += try decoder.add(input[start...].prefix(3)) }
+        text += try decoder.finish()
+        return text
+    }
 
     private static let holderKeys = FuzzedDecoder(
         "holder-keys", from: "an operator", shape: .text,
