@@ -160,6 +160,45 @@ extension Operations {
             }
         }
 
+        @Test func `a backup in steps has the chunks of one in a single call, and cannot finish before`() async throws {
+            try await Federation.runAtHighestLevel { federation in
+                let node = federation.nodes[0]
+                let backups = try ActionCalls(node).backups
+                let admin = node.context(Federation.operatorID)
+                _ = try await putSecret(at: node)
+                let custodians = node.core.directory.state.nodes.prefix(2).map {
+                    Custodian(principal: "spiffe://claviger.local/\($0.name)", publicKey: $0.sealingKey)
+                }
+                _ = try await node.custodians.setCustodians(
+                    custodians, required: 2, of: "eu", idempotencyKey: [], in: admin)
+                _ = try await node.custodians.setDestination(
+                    "file:///b", jurisdictions: ["EU"], of: "eu", idempotencyKey: [], in: admin)
+                let single = try await backups.begin(
+                    "eu", to: "file:///b", shares: "file:///b", manifestFormat: 1, in: admin)
+                var plan = try await backups.begin(
+                    "eu", to: "file:///b", shares: "file:///b", manifestFormat: 1, step: .zero, in: admin)
+                let session = plan.session
+                #expect(plan.manifest.isEmpty && plan.shares.isEmpty)
+                let early = await refusal { try await backups.finish(session, interval: 0, in: admin) }
+                #expect(early?.code == .invalidRequest)
+                while plan.manifest.isEmpty {
+                    plan = try await backups.continueListing(session, step: .zero, in: admin)
+                }
+                let repeated = try await backups.continueListing(session, step: .zero, in: admin)
+                #expect(repeated.manifest == plan.manifest && plan.shares.count == single.shares.count)
+                #expect(plan.resources[SampleSecret.kindName] == 1)
+                // The first chunk has the dates of the shares.
+                let chunks = try BackupManifest(file: plan.manifest).chunks
+                let others = try BackupManifest(file: single.manifest).chunks
+                #expect(chunks.count > 1 && chunks.dropFirst() == others.dropFirst())
+                for (number, name) in chunks.enumerated().reversed() {
+                    let chunk = try await backups.chunk(number, of: session, in: admin)
+                    #expect(BackupCipher.name(of: chunk) == name)
+                }
+                try await backups.finish(session, interval: 0, in: admin)
+            }
+        }
+
         @Test func `a backup has the secrets of its start, and the restore of a tenant brings one back`() async throws {
             try await Federation.runAtHighestLevel { federation in
                 let node = federation.nodes[0]

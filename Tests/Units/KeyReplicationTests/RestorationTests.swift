@@ -85,6 +85,19 @@ struct RestorationTests {
         #expect(areEqual)
     }
 
+    @Test func `a second discard removes rows that stand before where the first one ended`() throws {
+        let group = try RestoreFixture()
+        for number: UInt64 in [9, 1] {
+            let key = try RestoreFixture.key(number, named: "k\(number)")
+            try group.restore([.key(key), .usage(KeyUsage(key: key.id))], then: held)
+            try group.take(.abandon(attempt: group.attempt, replacement: nil))
+            let kinds: [RowKey.Kind] = [.key, .keyNames, .usage]
+            let firstBytes = Set(group.rows.values.keys.map { $0[0] })
+            let isLeft = kinds.contains { firstBytes.contains($0.rawValue) }
+            #expect(group.stage == nil && !isLeft)
+        }
+    }
+
     @Test func `a discard and the next restore give the same rows in one commit as in many`() throws {
         let old = try [RestoreFixture.key(versions: 3), RestoreFixture.key(2, named: "gone")].map(BackupItem.key)
         let new = try [RestoreFixture.key(createdAt: 9), RestoreFixture.key(3, named: "gone")]

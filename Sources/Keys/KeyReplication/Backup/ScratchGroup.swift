@@ -59,10 +59,21 @@ package final class ScratchGroup {
         case .outcome(let outcome): if let refusal = (outcome as? CommandOutcome)?.refusal { throw refusal }
         }
         let changes = transaction.changes
-        // Apply never reads a part, and all of them together would not fit into memory.
-        for write in changes.writes where write.key.first != RowKey.Kind.resourcePart.rawValue {
+        for write in changes.writes where isReadAgain(write.key) {
             rows.kinds[Int(write.key.first ?? 0)][write.key] = write.value
         }
         replica.didCommit(changes, at: position)
+    }
+
+    /// Apply finds keys, their names and their usage in the view, and never reads a part. Keeping those rows here too
+    /// would double the memory of a rehearsal.
+    private func isReadAgain(_ key: [UInt8]) -> Bool {
+        guard let kind = key.first.flatMap(RowKey.Kind.init(rawValue:)) else { return true }
+        switch kind {
+        case .keyNames, .usage, .resourcePart: return false
+        // One row tells that the placement has keys.
+        case .key: return rows.kinds[Int(kind.rawValue)].isEmpty
+        default: return true
+        }
     }
 }

@@ -33,6 +33,10 @@ final class ApplyCache {
     /// Whether keys, tenants, usage and resources were removed since the last commit. The view's count no longer then.
     private(set) var hasDroppedContents = false
 
+    /// For kinds of rows that are being discarded, a row key up to which the table has none. A search from the start
+    /// would pass over all removed rows again in each entry, since the store keeps their marks for a while.
+    var discardedUpTo: [RowKey.Kind: [UInt8]] = [:]
+
     init(view: KeyView) { self.view = view }
 
     /// The committed keys, tenants, usage and resources.
@@ -73,6 +77,7 @@ final class ApplyCache {
 
     /// Gives back what the key was before; nil for a new one.
     func put(_ entry: KeyEntry) -> KeyEntry? {
+        if !discardedUpTo.isEmpty { discardedUpTo = [:] }
         let old = keys.updateValue(entry, forKey: entry.key.id) ?? checked(contents?.key(entry.key.id))
         if old?.key.name != entry.key.name { names[entry.key.name] = entry.key.id }
         for name in entry.key.heldNames { objectNames[name] = entry.key.id }
@@ -80,7 +85,10 @@ final class ApplyCache {
     }
 
     func usage(of key: KeyID) -> KeyUsage? { usage[key] ?? checked(contents?.usage(of: key)) }
-    func put(_ row: KeyUsage) { usage[row.key] = row }
+    func put(_ row: KeyUsage) {
+        if !discardedUpTo.isEmpty { discardedUpTo = [:] }
+        usage[row.key] = row
+    }
 
     func versionCount(under number: TenantKeyNumber, of tenant: TenantName) -> Int {
         let count = { (entry: KeyEntry?) in entry?.key.versions.count { $0.tenantKey == number } ?? 0 }
@@ -138,6 +146,7 @@ final class ApplyCache {
     /// Takes over a whole table; the view has done so already.
     func load(_ table: any TableReader) {
         committed()
+        discardedUpTo = [:]
         damage = view.damage
         idempotency = IdempotencyTable()
         clock = 0

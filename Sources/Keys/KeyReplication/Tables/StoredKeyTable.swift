@@ -116,8 +116,12 @@ struct StoredKeyTable: KeyTable {
             // Rows are read before they are removed, and those of resources can be large.
             let isLarge = kind == .resource || kind == .resourcePart
             let wanted = isLarge ? min(room, 256) : room
-            let found = rows.transaction.rows(withPrefix: [kind.rawValue], limit: wanted)
+            let after = cache.discardedUpTo[kind]
+            let found = rows.transaction.rows(withPrefix: [kind.rawValue], after: after, limit: wanted)
             for row in found { rows.delete(row.key) }
+            // The cache sees every write of these kinds, and forgets the place then.
+            let isFollowed = kind == .key || kind == .keyNames || kind == .usage
+            if isFollowed, let last = found.last { cache.discardedUpTo[kind] = last.key }
             room -= found.count
             if found.count == wanted { return false }
         }

@@ -16,6 +16,7 @@ struct BackupTransfer {
         @Nullable var time: String?
         let index: UInt64
         let keys: Int
+        let resourceCounts: ResourceTally
         let chunks: Int
         var chunksWritten = 0
         var bytesWritten = 0
@@ -23,9 +24,12 @@ struct BackupTransfer {
         var sharesReadBack = true
 
         var text: String {
-            "backup \(backup): \(keys.counted("key")) up to entry \(index); \(chunksWritten) of "
+            let summary =
+                "backup \(backup): \(keys.counted("key")) up to entry \(index); \(chunksWritten) of "
                 + "\(chunks.counted("chunk")) written, \(bytesWritten) bytes"
-                + (sharesReadBack ? "" : "; the shares were not read back, since their location is write-only")
+            let caveat = sharesReadBack ? "" : "; the shares were not read back, since their location is write-only"
+            let others: String = resourceCounts.text.map { "; it also has \($0)" } ?? ""
+            return summary + caveat + others
         }
     }
 
@@ -85,18 +89,29 @@ struct BackupTransfer {
         return try await attempt(after: present, shares: shares, interval: interval)
     }
 
-    private func attempt(after present: BackupCatalog, shares: BackupArchive, interval: Int64) async throws -> Written {
+    /// The node lists the chunks of a large placement over many calls, so that none of them times out.
+    private func begin(shares: BackupArchive) async throws -> Claviger_V1_BackupSession {
         var request = Claviger_V1_BeginBackupRequest()
         request.placement = archive.placement
         request.location = archive.location.description
         request.sharesLocation = shares.location.description
         request.manifestFormat = UInt32(BackupManifest.newestFormat)
-        let begun: Claviger_V1_BackupSession = try await call(.beginBackup, request, node: nil)
+        request.inSteps = true
+        var begun: Claviger_V1_BackupSession = try await call(.beginBackup, request, node: nil)
+        request.session = begun.session
+        while begun.manifest.isEmpty, !request.session.isEmpty {
+            begun = try await call(.beginBackup, request, node: begun.node)
+        }
+        return begun
+    }
+
+    private func attempt(after present: BackupCatalog, shares: BackupArchive, interval: Int64) async throws -> Written {
+        let begun = try await begin(shares: shares)
         let manifest = try BackupManifest(file: Array(begun.manifest))
         try check(BackupSummary(manifest), follows: present)
         var written = Written(
             backup: manifest.id, time: Timestamp.text(manifest.time), index: manifest.index, keys: manifest.keys,
-            chunks: manifest.chunks.count)
+            resourceCounts: ResourceTally(begun.resources), chunks: manifest.chunks.count)
         var prunes = PruneWatch(archive, chunks: manifest.chunks)
         _ = try await prunes.wait()
         // Chunks that are there are read, since a new backup must not stand on a damaged one.

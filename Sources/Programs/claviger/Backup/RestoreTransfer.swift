@@ -36,6 +36,7 @@ struct RestoreTransfer {
         var missingApprovals: UInt32?
         var federation: FederationPart?
         var protections: BackupProtections?
+        var resourceCounts = ResourceTally()
     }
 
     /// Restores a whole placement, or rehearses that with every check.
@@ -60,7 +61,8 @@ struct RestoreTransfer {
         return Findings(
             missingApprovals: begun.missingApprovals,
             federation: result.hasFederation ? FederationPart(result.federation) : nil,
-            protections: result.hasProtections ? BackupProtections(result.protections) : nil)
+            protections: result.hasProtections ? BackupProtections(result.protections) : nil,
+            resourceCounts: ResourceTally(result.resources))
     }
 
     /// Restores a tenant or a key, or rehearses that.

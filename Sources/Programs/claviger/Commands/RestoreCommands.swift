@@ -24,6 +24,7 @@ struct RestoreCommand: AsyncParsableCommand {
         @Nullable var time: String?
         let keys: Int
         let laterBackups: [String]
+        var resourceCounts = ResourceTally()
         var later: [LostChange] = []
         var auditReach: [String] = []
         @Nullable var missingApprovals: UInt32? = nil
@@ -158,6 +159,7 @@ struct RestoreCommand: AsyncParsableCommand {
                 result.missingApprovals = rehearsed.missingApprovals
                 result.federation = rehearsed.federation
                 result.protections = rehearsed.protections
+                result.resourceCounts = rehearsed.resourceCounts
                 if topologyOut != nil { try result.federation?.writeTopology(to: topologyOut, ofBackup: manifest.id) }
                 let loss = try await LossReport(records, after: manifest.origin, redoes: redo, client)
                 result.later = loss.changes
@@ -174,9 +176,11 @@ struct RestoreCommand: AsyncParsableCommand {
             return result
         }
         result.seconds = ((ContinuousClock.now - began) / .milliseconds(1)).rounded() / 1000
-        let lines = [
+        let others: String? = result.resourceCounts.text.map { "also restored \($0)" }
+        let lines: [String?] = [
             "restored \(result.keys.counted("key")) in \(result.seconds) s; make a backup, and "
                 + "remove the released shares",
+            others,
             result.federation?.topologyFile.map { "the backup's topology was written to \($0), and was not applied" },
             result.redo?.text, result.stage == .open ? nil : result.stage?.text(of: placement.name),
         ]
@@ -187,8 +191,10 @@ struct RestoreCommand: AsyncParsableCommand {
     private func consequences(_ manifest: BackupManifest, _ result: Result, _ loss: LossReport) -> String {
         let unchecked =
             "the node runs an older release, which has not checked your permission, the holders or the approvers"
-        let lines = [
+        let others: String? = result.resourceCounts.text.map { "it also has \($0)" }
+        let lines: [String?] = [
             "backup \(manifest.id) opens: \(manifest.keys.counted("key")) of placement \(manifest.placement)",
+            others,
             result.missingApprovals.map(Self.text(ofMissingApprovals:)) ?? unchecked,
             replace ? "the data of an unopened restore or recovery is removed from the placement first" : nil,
             "\(result.laterBackups.count.counted("later backup is", "later backups are")) skipped",
@@ -216,6 +222,7 @@ struct RestoreCommand: AsyncParsableCommand {
         struct Result: Encodable {
             let backup: String
             let keys: UInt64
+            let resourceCounts: ResourceTally
             var abandoned = false
         }
         let name = placement.name
@@ -225,11 +232,12 @@ struct RestoreCommand: AsyncParsableCommand {
                 throw CommandFailure("placement \(name) is open, so there is no restore to abandon")
             }
             guard state.abandonRefusal.isEmpty else { throw CommandFailure(state.abandonRefusal) }
-            var result = Result(backup: state.backup, keys: state.keys)
+            var result = Result(backup: state.backup, keys: state.keys, resourceCounts: ResourceTally(state.resources))
+            let others: String = result.resourceCounts.text.map { "\nthat also removes \($0)" } ?? ""
             let loss =
                 "\(state.keys.counted("key")) and all policies of placement \(name) are removed; "
                 + "its backups stay"
-            guard try consent.isGiven(to: "Abandon", after: loss) else { return result }
+            guard try consent.isGiven(to: "Abandon", after: loss + others) else { return result }
             _ = try await client.restoreState(
                 of: name, .abandonRestore, attempt: state.attempt, timeout: .seconds(Int64(federation.seconds ?? 120)))
             result.abandoned = true

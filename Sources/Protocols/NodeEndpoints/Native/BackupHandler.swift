@@ -41,15 +41,13 @@ package struct BackupHandler: NativeHandler {
             let request: Claviger_V1_BackupSettingsRequest = try decode(call)
             return try await custodians.backupRetention(of: request.placement, in: context).message
         case .beginBackup:
-            let request: Claviger_V1_BeginBackupRequest = try decode(call)
-            let plan = try await backups.begin(
-                request.placement, to: request.location, shares: request.sharesLocation,
-                manifestFormat: Int(request.manifestFormat), in: context)
+            let plan = try await begin(decode(call), in: context)
             return Claviger_V1_BackupSession.with {
                 $0.session = Data(plan.session)
                 $0.node = node
                 $0.manifest = Data(plan.manifest)
                 $0.shares = plan.shares.map { Data($0) }
+                $0.resources = Claviger_V1_ResourceCount.list(plan.resources)
             }
         case .readChunk:
             let request: Claviger_V1_ChunkRequest = try decode(call)
@@ -60,6 +58,17 @@ package struct BackupHandler: NativeHandler {
             try await backups.finish(Array(request.session), interval: request.intervalMs, in: context)
             return Claviger_V1_ChunkResponse()
         }
+    }
+
+    private func begin(
+        _ request: Claviger_V1_BeginBackupRequest, in context: RequestContext
+    ) async throws(KMSError) -> BackupService.Plan {
+        guard request.session.isEmpty else {
+            return try await backups.continueListing(Array(request.session), step: BackupService.step, in: context)
+        }
+        return try await backups.begin(
+            request.placement, to: request.location, shares: request.sharesLocation,
+            manifestFormat: Int(request.manifestFormat), step: request.inSteps ? BackupService.step : nil, in: context)
     }
 
     private func settings(

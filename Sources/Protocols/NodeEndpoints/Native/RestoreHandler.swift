@@ -128,6 +128,7 @@ extension RestoreState {
             case .discarding: "discarding"
             }
         reply.keys = UInt64(keys)
+        reply.resources = Claviger_V1_ResourceCount.list(resources)
         reply.backup = record.restoring
         reply.abandonRefusal = abandonRefusal?.nativeMessage ?? ""
         reply.skippedChanges = skipped.map(\.text)
@@ -163,6 +164,7 @@ extension FinishedRestore {
     fileprivate var message: Claviger_V1_RestoreResult {
         var reply = Claviger_V1_RestoreResult()
         reply.versionsOpened = UInt64(versions)
+        reply.resources = Claviger_V1_ResourceCount.list(resources)
         if let protections {
             reply.protections.approvers = protections.approvers.members.map(\.principal)
             reply.protections.requiredApprovals = protections.approvers.required
@@ -195,5 +197,17 @@ extension RestoredChunk {
             return row
         }
         return reply
+    }
+}
+
+extension Claviger_V1_ResourceCount {
+    /// In the order of the names of their kinds.
+    static func list(_ counts: [String: Int]) -> [Claviger_V1_ResourceCount] {
+        counts.keys.sorted().map { kind in
+            var row = Claviger_V1_ResourceCount()
+            row.kind = kind
+            row.count = UInt64(counts[kind] ?? 0)
+            return row
+        }
     }
 }

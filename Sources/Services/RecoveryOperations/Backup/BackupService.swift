@@ -15,28 +15,36 @@ package final class BackupService: Sendable {
     /// What a caller stores besides the chunks.
     package struct Plan: Sendable {
         package let session: [UInt8]
-        package let manifest: [UInt8]
-        package let shares: [[UInt8]]
+        /// This and what follows are empty until all chunks are listed.
+        package var manifest: [UInt8] = []
+        package var shares: [[UInt8]] = []
+        /// How many resources the backup has, by the name of their kind.
+        package var resources: [String: Int] = [:]
     }
 
     private struct Source: Sendable {
         let runtime: PlacementRuntime
         let epoch: EpochNumber
-        let runs: BackupRuns
         let record: NewestBackup
-        /// The plaintexts of the first chunks.
-        var federation: [[UInt8]] = []
-        /// Where each further chunk comes from. Chunks are made again when asked for, so that none is kept.
-        var places: [(run: Int, part: Int)] = []
+        let resources: [String: Int]
+        var listing: BackupListing
+        /// Each is encrypted to its custodian.
+        var shares: [[UInt8]] = []
         var summary = ""
         var issuedAt: Int64 = 0
-
-        func plaintext(_ number: Int) throws -> [UInt8] {
-            guard number >= federation.count else { return federation[number] }
-            let place = places[number - federation.count]
-            return BackupChunks.encode(try runs.items(ofRun: place.run))[place.part]
-        }
     }
+
+    /// A placement as of one entry.
+    private struct Contents: Sendable {
+        let image: KeyImage
+        let bodies: SnapshotBodySource?
+        let resources: [String: Int]
+    }
+
+    /// How long the listing of chunks keeps a thread at a time.
+    package static let step = Duration.seconds(2)
+    /// What a chunk counts for among the slow operations.
+    private static let chunkCost = 8
 
     private let core: NodeCore
     private let federation: FederationBackup
@@ -52,9 +60,11 @@ package final class BackupService: Sendable {
     package func run() async { await repeatUntilCancelled(every: .seconds(60)) { sessions.closeIdle() } }
 
     /// Takes an image of all that was acknowledged before the call, and issues the shares that open it.
-    /// `manifestFormat` is the highest one that the caller reads.
+    /// `manifestFormat` is the highest one that the caller reads. With a `step`, the call lists chunks for only that
+    /// long, and `continueListing` does the rest.
     package func begin(
-        _ placement: String, to location: String, shares: String, manifestFormat: Int, in context: RequestContext
+        _ placement: String, to location: String, shares: String, manifestFormat: Int, step: Duration? = nil,
+        in context: RequestContext
     ) async throws(KMSError) -> Plan {
         try await core.serve(.createBackup, in: context) { call in
             let time = core.wallClock()
@@ -62,7 +72,8 @@ package final class BackupService: Sendable {
             guard await core.cluster.inspect(runtime.group, { $0.areRowsChecked }) else {
                 throw KMSError(.overloaded, "this node is still checking its rows after a start")
             }
-            let (image, bodies) = try await imageWithBodies(of: runtime)
+            let contents = try await self.contents(of: runtime)
+            let image = contents.image
             let epochs = try needed(by: image, of: runtime)
             for place in [location, shares] { try check(place, for: image, in: context) }
             let keys = try epochs.map { try core.materials.epochKey($0.number, at: runtime) }
@@ -80,69 +91,114 @@ package final class BackupService: Sendable {
                 epochs.map(\.number), custodians: manifest.custodians, locations: [location, shares])
             try await core.proposer.propose(.backup(issue), idempotencyKey: [], call: &call)
             let issued = runtime.view.image()
+            let runs = try await Self.offload(to: .walks, for: runtime) {
+                BackupRuns(of: image, issued: issued, bodies: contents.bodies)
+            }
+            let part = await federationPart(of: &manifest)
             var source = Source(
                 runtime: runtime, epoch: epochs[epochs.count - 1].number,
-                runs: BackupRuns(of: image, issued: issued, bodies: bodies),
-                record: Self.record(of: image, epochs: epochs))
-            let cipher = BackupCipher(epochKey: keys[keys.count - 1])
-            let caveat = try await list(&source, in: &manifest, under: cipher)
+                record: Self.record(of: image, epochs: epochs), resources: contents.resources,
+                listing: BackupListing(manifest, of: BackupPlaintexts(federation: part.plaintexts, runs: runs)))
             let escrows = issued.escrows.filter { epochs.map(\.keyCheckValue).contains($0.checkValue) }
             source.issuedAt = escrows.map(\.lastBackupAt).min() ?? 0
-            source.summary = "backup \(manifest.id) is whole: \(manifest.keys) keys, at \(location)\(caveat)"
-            let plan = Plan(
-                session: try core.randomBytes(16), manifest: try manifest.sealed(by: cipher),
-                shares: try self.shares(of: keys, for: manifest, image: image, issued: issued))
+            source.summary = "backup \(manifest.id) is whole: \(manifest.keys) keys, at \(location)\(part.caveat)"
+            source.shares = try self.shares(of: keys, for: manifest, image: image, issued: issued)
+            let cipher = BackupCipher(epochKey: keys[keys.count - 1])
+            repeat {
+                try await Self.list(&source, for: step ?? Self.step, under: cipher)
+            } while step == nil && !source.listing.isComplete
+            let plan = try Self.plan(of: source, as: core.randomBytes(16), under: cipher)
             sessions.open(source, as: plan.session, for: context)
             return plan
         }
     }
 
+    /// Lists further chunks of a backup that `begin` has left without a manifest.
+    package func continueListing(
+        _ session: [UInt8], step: Duration, in context: RequestContext
+    ) async throws(KMSError) -> Plan {
+        try await core.serve(.createBackup, in: context) { call in
+            var source = try authorized(session, call: &call)
+            let cipher = try self.cipher(of: source)
+            try await Self.list(&source, for: step, under: cipher)
+            let listing = source.listing
+            sessions.replace(session, with: source, where: { $0.listing.listedRuns < listing.listedRuns })
+            call.record.effect = "backup \(listing.manifest.id): \(listing.manifest.chunks.count) chunks listed"
+            return try Self.plan(of: source, as: session, under: cipher)
+        }
+    }
+
     /// The rows in memory, and the stored bodies as of the same entry. The shard applies nothing between the two.
-    private func imageWithBodies(of runtime: PlacementRuntime) async throws -> (KeyImage, SnapshotBodySource?) {
+    private func contents(of runtime: PlacementRuntime) async throws -> Contents {
         let taken = await core.cluster.inspect(runtime.group) { store in
             let image = runtime.view.image()
             let snapshot = Result { image.hasStoredBodies ? try store.snapshot(of: runtime.group) : nil }
-            return (image: image, snapshot: snapshot)
+            return (image: image, snapshot: snapshot, resources: runtime.view.backedUpResourceCounts)
         }
-        return (taken.image, try taken.snapshot.get().map { try SnapshotBodySource($0) })
+        var bodies: SnapshotBodySource?
+        if let snapshot = try taken.snapshot.get() {
+            bodies = try await Self.offload(to: .walks, for: runtime) { try SnapshotBodySource(snapshot) }
+        }
+        return Contents(image: taken.image, bodies: bodies, resources: taken.resources)
     }
 
-    /// Names all chunks in the manifest. Returns what the audit record is to say of the federation's part.
-    private func list(
-        _ source: inout Source, in manifest: inout BackupManifest, under cipher: BackupCipher
-    ) async throws -> String {
-        var caveat = ""
-        if manifest.format == 2 {
-            let part = await federation.chunks()
-            source.federation = part.plaintexts
-            manifest.federationChunks = part.plaintexts.count
-            manifest.chunks = try part.plaintexts.map { BackupCipher.name(of: try cipher.seal($0)) }
-            if !part.isConfirmed { caveat = "; no quorum has confirmed its revocations" }
+    /// Notes the federation's chunks in a manifest that has room for them. `caveat` is for the audit record.
+    private func federationPart(
+        of manifest: inout BackupManifest
+    ) async -> (plaintexts: [[UInt8]], caveat: String) {
+        guard manifest.format == 2 else { return ([], "") }
+        let part = await federation.chunks()
+        manifest.federationChunks = part.plaintexts.count
+        return (part.plaintexts, part.isConfirmed ? "" : "; no quorum has confirmed its revocations")
+    }
+
+    private static func list(_ source: inout Source, for time: Duration, under cipher: BackupCipher) async throws {
+        let listing = source.listing
+        let runtime = source.runtime
+        source.listing = try await offload(to: .walks, for: runtime) { try listing.continued(for: time, under: cipher) }
+        // A row that cannot be read would be missing from the backup.
+        if let damage = runtime.view.damage { throw KMSError(.corruption, damage) }
+    }
+
+    private static func plan(of source: Source, as session: [UInt8], under cipher: BackupCipher) throws -> Plan {
+        guard source.listing.isComplete else { return Plan(session: session) }
+        return Plan(
+            session: session, manifest: try source.listing.manifest.sealed(by: cipher), shares: source.shares,
+            resources: source.resources)
+    }
+
+    /// Runs work on no thread that serves calls, and throws its error as it is.
+    private static func offload<Value: Sendable>(
+        to pool: WorkerPool, for runtime: PlacementRuntime, cost: Int = 1,
+        _ work: @escaping @Sendable () throws -> Value
+    ) async throws -> Value {
+        let result = try await pool.run(for: nil, in: runtime.name, cost: cost) { _ in
+            Result<Value, any Error> { try work() }
         }
-        for run in 0..<source.runs.count {
-            for (part, chunk) in BackupChunks.encode(try source.runs.items(ofRun: run)).enumerated() {
-                manifest.chunks.append(BackupCipher.name(of: try cipher.seal(chunk)))
-                source.places.append((run, part))
-            }
-            await Task.yield()
+        return try result.get()
+    }
+
+    /// The key is not kept with the session, since it must go with its wipe.
+    private func cipher(of source: Source) throws(KMSError) -> BackupCipher {
+        guard let key = try? core.materials.epochKey(source.epoch, at: source.runtime) else {
+            throw KMSError(.generationConflict, "the epoch turned over during the backup: retry the backup")
         }
-        return caveat
+        return BackupCipher(epochKey: key)
     }
 
     /// A chunk as it is stored, by its place in the manifest.
     package func chunk(_ number: Int, of session: [UInt8], in context: RequestContext) async throws(KMSError) -> [UInt8]
     {
         try await core.serve(.createBackup, in: context) { call in
-            let source = try authorized(session, call: &call)
-            let count = source.federation.count + source.places.count
+            let source = try listed(session, call: &call)
+            let count = source.listing.manifest.chunks.count
             guard (0..<count).contains(number) else {
                 throw KMSError(.invalidRequest, "the backup has \(count) chunks")
             }
-            // The key is not kept with the session, since it must go with its wipe.
-            guard let key = try? core.materials.epochKey(source.epoch, at: source.runtime) else {
-                throw KMSError(.generationConflict, "the epoch turned over during the backup: retry the backup")
+            let cipher = try self.cipher(of: source)
+            let chunk: [UInt8] = try await Self.offload(to: .operations, for: source.runtime, cost: Self.chunkCost) {
+                try cipher.seal(source.listing.plaintext(ofChunk: number))
             }
-            let chunk = try BackupCipher(epochKey: key).seal(source.plaintext(number))
             call.record.effect = "chunk \(number)"
             call.record.bytesOut = UInt64(chunk.count)
             return chunk
@@ -152,7 +208,7 @@ package final class BackupService: Sendable {
     /// Takes the caller's word that the backup is stored. `interval` is that of a schedule, or zero.
     package func finish(_ session: [UInt8], interval: Int64, in context: RequestContext) async throws(KMSError) {
         try await core.serve(.createBackup, in: context) { call in
-            let source = try authorized(session, call: &call)
+            let source = try listed(session, call: &call)
             call.record.effect = source.summary
             let command: BackupCommand =
                 source.runtime.view.featureLevel >= FeatureLevel.safeRestores
@@ -161,6 +217,14 @@ package final class BackupService: Sendable {
             try await core.proposer.propose(.backup(command), idempotencyKey: session, call: &call)
             sessions.close(session)
         }
+    }
+
+    private func listed(_ session: [UInt8], call: inout Call) throws(KMSError) -> Source {
+        let source = try authorized(session, call: &call)
+        guard source.listing.isComplete else {
+            throw KMSError(.invalidRequest, "the backup has no manifest yet: repeat BeginBackup with its session")
+        }
+        return source
     }
 
     private func authorized(

@@ -50,6 +50,9 @@ actor RestoreJob {
         RestoredProtections(approvers: view.approvers, auditRetention: view.auditRetention.minimum)
     }
 
+    /// By the name of their kind. Complete once all chunks have come.
+    var resourceCounts: [String: Int] { view.backedUpResourceCounts }
+
     /// Takes the next chunk; one that was taken before is passed over.
     func take(_ chunk: [UInt8], as number: Int, in context: RequestContext) async throws {
         if number < next { return }
@@ -66,6 +69,8 @@ actor RestoreJob {
             try await load(batch, in: context)
             batch = []
             bytes = 0
+            // A rehearsal waits for nothing, and would keep the thread from other calls.
+            await Task.yield()
         }
         if let scratch {
             for case .key(let key) in items.map(\.item) { try open(key, by: scratch.key) }

@@ -17,6 +17,8 @@ package enum StageRequest: Sendable {
 package struct RestoreState: Sendable {
     package let record: PlacementRecord
     package let keys: Int
+    /// Of the kinds that backups have, by name.
+    package var resources: [String: Int] = [:]
     /// The changes of a redo that had no effect, because the placement lacks their key or version.
     package var skipped: [RepeatedChange] = []
 
@@ -67,6 +69,7 @@ extension RestoreService {
             }
             guard let present = runtime.view.placement else { throw KMSError(Refusal(.groupNotInitialized)) }
             var state = RestoreState(record: present, keys: runtime.view.keyCount)
+            state.resources = runtime.view.backedUpResourceCounts
             if case .redo(let changes, _) = step { state.skipped = changes.filter { Self.lacks($0, runtime.view) } }
             return state
         }

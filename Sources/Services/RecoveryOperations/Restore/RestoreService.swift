@@ -52,6 +52,8 @@ package struct FinishedRestore: Sendable {
     package var federation: FederationRestorePlan?
     /// Nil except in a rehearsal.
     package var protections: RestoredProtections?
+    /// How many resources the backup has, by the name of their kind.
+    package var resources: [String: Int] = [:]
 }
 
 /// What guards a placement once a backup is restored. An old backup may have less than the placement had.
@@ -157,6 +159,7 @@ package final class RestoreService: Sendable {
             let isReal = job.options.mode == .real
             call.record.effect = "backup \(manifest.id) \(isReal ? "restored" : "rehearsed"): \(manifest.keys) keys"
             var finished = FinishedRestore(versions: await job.versions)
+            finished.resources = await job.resourceCounts
             if job.options.mode == .rehearsal { finished.protections = await job.protections }
             if let image = try await job.federationImage(), job.options.mode != .drill {
                 let plan = try await federation.plan(image, of: manifest.id, job.options, in: context)

@@ -8,6 +8,16 @@ extension KeyView {
         resourceCatalog.kinds.contains { $0.has(traits) && resourceCount(of: $0.number) > 0 }
     }
 
+    /// How many resources a backup would have, by the name of their kind. Kinds without any are left out.
+    package var backedUpResourceCounts: [String: Int] {
+        var counts: [String: Int] = [:]
+        for kind in resourceCatalog.kinds where kind.has(.backedUp) {
+            let count = resourceCount(of: kind.number)
+            if count > 0 { counts[kind.name] = count }
+        }
+        return counts
+    }
+
     /// Whether the removal of the placement would lose keys, or resources that must not be lost.
     package var hasIrreplaceableData: Bool { keyCount > 0 || hasResources(with: .blocksRemoval) }
 

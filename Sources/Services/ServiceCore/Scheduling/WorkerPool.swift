@@ -9,6 +9,8 @@ package final class WorkerPool: Sendable {
     package static let operations = WorkerPool(threads: processors, tenantLimit: 96, limit: 1024)
     /// For finding and testing the primes of RSA, which takes seconds: no signature waits behind that.
     package static let primes = WorkerPool(threads: processors / 2, tenantLimit: 8, limit: 64)
+    /// For walks over all rows of a placement, which take seconds.
+    package static let walks = WorkerPool(threads: processors / 2, tenantLimit: 64, limit: 256)
 
     private static var processors: Int { min(sysconf(Int32(_SC_NPROCESSORS_ONLN)), 16) }
 
