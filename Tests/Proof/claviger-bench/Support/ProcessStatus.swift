@@ -3,8 +3,13 @@ import Files
 /// What /proc/PID/status says of a process (proc(5)).
 enum ProcessStatus {
     /// Resident memory, in millions of bytes.
-    static func residentMegabytes(of pid: Int32) throws -> Double {
-        guard let kibibytes = Double(try field("VmRSS", of: "\(pid)").prefix { $0.isNumber }) else {
+    static func residentMegabytes(of pid: Int32) throws -> Double { try megabytes("VmRSS", of: pid) }
+
+    /// The most resident memory since the process began, in millions of bytes.
+    static func peakMegabytes(of pid: Int32) throws -> Double { try megabytes("VmHWM", of: pid) }
+
+    private static func megabytes(_ name: String, of pid: Int32) throws -> Double {
+        guard let kibibytes = Double(try field(name, of: "\(pid)").prefix { $0.isNumber }) else {
             throw BenchFailure("the memory of process \(pid) is not known")
         }
         return kibibytes * 1024 / 1e6
