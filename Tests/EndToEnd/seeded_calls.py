@@ -93,6 +93,7 @@ class Caller:
 
     def prepare(self) -> None:
         actions = ["use", "manage", "destroy", "read", "exportKey", "compromiseKey", "createGrant", "revokeGrant"]
+        actions.append("setCachePolicy")
         statement = {"id": "all", "effect": "allow", "principals": [OPERATOR], "actions": actions}
         for placement in ("eu", "safe"):
             self.must("PutPolicy", placement=placement, name="all", document=json.dumps({"statements": [statement]}))

@@ -237,6 +237,11 @@ class Requests:
             },
             "SetAutoRotation": lambda: {"name": self._pick(self._changed(), "eu/acme"), "rotation": rotation()},
             "GetAutoRotation": lambda: {"name": self._pick(self._changed(), "eu/acme")},
+            "SetCachePolicy": lambda: {
+                "name": self._pick(self._changed(), "eu/acme"),
+                "policy": {"max_age_ms": self._mostly(60_000, 5)},
+            },
+            "GetCachePolicy": lambda: {"name": self._pick(self._changed(), "eu/acme")},
             "DescribeEpochs": lambda: {"placement": self._placement()},
             "RequestTurnover": lambda: {"placement": self._placement(), "tenant_keys": self._chance(0.2)},
             "ConfigureTurnover": lambda: {

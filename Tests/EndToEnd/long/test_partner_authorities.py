@@ -21,7 +21,7 @@ from local_federation import ROOT, Federation, wait_for
 NODE = SHOP_NODES[0]
 ALL_PROTOS = tuple(sorted(file.name for file in (ROOT / "Sources/Protocols/ClientAPI/Protos").glob("*.proto")))
 OPEN_METHODS = {
-    *("Check", "Describe", "Pull", "DescribeKey", "DescribeTransitKey", "GetAutoRotation"),
+    *("Check", "Describe", "Pull", "DescribeKey", "DescribeTransitKey", "GetAutoRotation", "GetCachePolicy"),
     *("Encrypt", "Decrypt", "EncryptBatch", "DecryptBatch", "ReEncrypt", "GenerateDataKey", "GenerateDataKeyPair"),
     *("GenerateRandom", "Sign", "Verify", "GenerateMac", "VerifyMac", "GetPublicKey", "ListPublicKeys"),
     *("AsymmetricEncrypt", "AsymmetricDecrypt", "DeriveSharedSecret", "Encapsulate", "Decapsulate"),

@@ -154,7 +154,7 @@ struct ActionCalls: Sendable {
             .scheduleDestruction, .cancelDestruction, .destroyKey, .createGrant, .revokeGrant:
             [Row(level: .key, call: Self.done { try await manage(action, $0.key, in: $1) })]
         case .releaseKey: [Row(level: .key, suffix: Self.rawSuffix, call: Self.done(release))]
-        case .createKey, .importKey, .describeKey, .generateRandom, .setRotation: rowsOfNames(action)
+        case .createKey, .importKey, .describeKey, .generateRandom, .setRotation, .setCachePolicy: rowsOfNames(action)
         case .listKeys, .listGrants, .listLimits, .readAudit, .createReport: rowsOfLists(action)
         case .setLimit, .explainPolicy, .restoreBackup: rowsThatCover(action)
         case .pruneAudit: [Row(level: .placement, parts: .covered, call: whole(action, of: "eu"))]
@@ -244,6 +244,13 @@ struct ActionCalls: Sendable {
                     try await node.crypto.generateRandom(length: 1, scope: $0.name(at: level), in: $1)
                 }
                 return Row(level: level, call: call)
+            }
+        case .setCachePolicy:
+            return [Level.tenant, .key].map { level in
+                let call = Self.done {
+                    try await node.lifecycle.setCaching(nil, of: $0.name(at: level), idempotencyKey: [], in: $1)
+                }
+                return Row(level: level, parts: .covered, call: call)
             }
         default:
             return [Level.tenant, .key].map { level in

@@ -23,6 +23,8 @@ extension Operations {
                 _ = try await $0.lifecycle.setRotation(RotationPolicy(), of: "eu/a", idempotencyKey: [], in: $1)
             },
             "GetAutoRotation": { _ = try await $0.lifecycle.rotation(of: "eu/a", in: $1) },
+            "SetCachePolicy": { _ = try await $0.lifecycle.setCaching(.off, of: "eu/a", idempotencyKey: [], in: $1) },
+            "GetCachePolicy": { _ = try await $0.lifecycle.caching(of: "eu/a", in: $1) },
             "PutPolicy": {
                 _ = try await $0.policies.putPolicy(
                     Policy(name: "p", statements: []), placement: "eu", idempotencyKey: [], in: $1)

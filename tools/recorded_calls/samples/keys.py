@@ -1,7 +1,9 @@
 """The samples of the methods that use and manage keys."""
 
+import json
+
 from recorded_calls.api import Fields
-from recorded_calls.callers import TENANT
+from recorded_calls.callers import TENANT, Caller
 from recorded_calls.cryptography_of_callers import certificate
 from recorded_calls.samples.sample import DAY, Names, Sample, of_placement
 from recorded_calls.scene import Scene
@@ -29,6 +31,14 @@ def _reference(kind: str) -> Sample:
 
 def _change(state: State = State.ACTIVE, *, flaw: Fields | None = None, home: str = "eu", **fields: object) -> Sample:
     return Sample(Names.KEY, lambda s: {"name": s.own_key(state), **fields}, flaw, placement=home)
+
+
+def _cache_policy(scene: Scene) -> Fields:
+    """The right is in a policy of its own, because an earlier release refuses its word."""
+    principals = [Caller.OWNER.principal, Caller.TENANT.principal]
+    statement = {"id": "s", "effect": "allow", "principals": principals, "actions": ["setCachePolicy"]}
+    scene.prepare("PutPolicy", placement=scene.home, name="caching", document=json.dumps({"statements": [statement]}))
+    return {"name": scene.own_key(), "policy": {"max_age_ms": 60_000}}
 
 
 def _encryption(scene: Scene) -> Fields:
@@ -136,6 +146,8 @@ KEYS = {
     "SetKeyFloor": _change(version=1, flaw={"version": 0}),
     "SetAutoRotation": _change(rotation={"uses": 1 << 30}, flaw={"rotation": {"inherited": True}}),
     "GetAutoRotation": Sample(Names.KEY, lambda s: {"name": s.spare_key()}),
+    "SetCachePolicy": Sample(Names.KEY, _cache_policy, {"policy": {"max_age_ms": 5}}),
+    "GetCachePolicy": Sample(Names.KEY, lambda s: {"name": s.spare_key()}),
     "DescribeEpochs": of_placement(),
     "RequestTurnover": Sample(Names.PLACEMENT, lambda s: {"placement": s.placement}, is_disruptive=True),
     "ConfigureTurnover": of_placement(epoch_period_ms=2 * DAY, flaw={"epoch_period_ms": -1}),

@@ -9,6 +9,8 @@ package struct VersionReceipt: Sendable {
     package let deliveries: DeliveryEvidence
     /// Those who are on record for having fetched the key in the clear.
     package var releases: [KeyUsage.Caller] = []
+    /// Nil unless callers were ever allowed to cache the key's data keys.
+    package var caches: CacheExposure?
 
     package init(of version: KeyVersion, in key: Key, progress: DestructionReceipt, lifecycle: LifecycleRecord) {
         self.key = key
@@ -25,6 +27,9 @@ package struct VersionReceipt: Sendable {
 
     /// Nil unless the version waits for a deadline.
     package var destroyAfter: Int64? { version.deadlines.map(\.date).min() }
+
+    /// Nil without caches, and while a partner may still use the version.
+    package var cachesServeUntil: Int64? { progress.unusableSince.flatMap { caches?.end(after: $0) } }
 
     /// The receipt as a document to sign. `cluster` is the id in hexadecimal digits.
     package func report(cluster: String, clusterName: String, holder: String, requester: String, now: Int64) -> Report {
@@ -53,7 +58,12 @@ package struct VersionReceipt: Sendable {
         ]
         return Report(
             title: "Destruction receipt for version \(version.number) of \(key.name)",
-            facts: subject + dates + copies + partnerFacts + origin, tables: tables, findingCount: 0, purpose: .receipt)
+            facts: [subject, dates, cacheFacts, copies, partnerFacts, origin].flatMap { $0 }, tables: tables,
+            findingCount: 0, purpose: .receipt)
+    }
+
+    private var cacheFacts: [(name: String, value: Report.Value)] {
+        caches == nil ? [] : [("cachesMayServeUntil", .date(cachesServeUntil))]
     }
 
     /// Where the dates above rest on partners, these are the ones that the federation itself vouches for.
@@ -85,6 +95,9 @@ package struct VersionReceipt: Sendable {
 
     private func verdict(at now: Int64) -> String {
         var parts = [destructionVerdict(at: now)] + deliveries.verdicts
+        if let end = cachesServeUntil, end > now {
+            parts.append("callers' caches may serve until \(TimeText.date(end))")
+        }
         if let origin = key.origin {
             parts.append("it is a copy from partner \(origin.partner), and the original is not covered")
         }

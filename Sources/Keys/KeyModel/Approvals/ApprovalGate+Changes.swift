@@ -117,6 +117,11 @@ extension ApprovalGate {
         case .setRotation(let name, let policy):
             return ["rotate \(name) \(policy.map(describe) ?? "by its tenant's default")"]
         case .setTenantRotation(let name, let policy): return ["rotate keys of tenant \(name) \(describe(policy))"]
+        case .setCaching(let name, let policy):
+            let key = try KeyStateMachine.key(name, in: &table)
+            return describe(caching: policy, of: key, tenant: table.tenant(name.tenant))
+        case .setTenantCaching(let name, let policy):
+            return describe(caching: policy, ofTenant: name, tenant: table.tenant(name))
         case .configure(let period, let retention, let audit):
             let present = table.lifecycle().settings
             let minimum = AuditRetention(in: &table).minimum

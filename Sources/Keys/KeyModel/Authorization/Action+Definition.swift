@@ -91,6 +91,7 @@ extension Action {
         case .revokePublication: .init(level: 5, .key, in: [.manage], forbiddenWith: [.disableKey])
         // A subscription can name any key that a partner publishes, whichever tenant it was meant for.
         case .subscribeKey: .init(level: 5, .key, in: [], forbiddenWith: [.createKey, .importKey])
+        case .setCachePolicy: .init(level: 5, .covering, in: [])
         case .login, .useToken, .pullKeys: .init(level: 5, .ownIdentity, in: [])
         }
     }

@@ -21,6 +21,7 @@ package enum Action: String, Hashable, Sendable, CaseIterable {
     case releaseKey
     case publishKey, revokePublication, subscribeKey, pullKeys
     case createLease, listLeases, revokeLease, serveDatabase
+    case setCachePolicy
 
     /// The actions that policies decide. The others only name calls in audit records.
     package static let decidedByPolicies = allCases.filter { $0.scope != .ownIdentity }

@@ -13,6 +13,9 @@ package enum LifecycleCommand: Hashable, Sendable {
     case attestWipe(replica: UInt64, by: String)
     /// Cancels the destruction of a whole key, and leaves it disabled. From feature level `partialKeyChanges` on.
     case cancelAndDisable(KeyName)
+    /// Nil leaves it to the tenant's default. This and the next from feature level `cachedDataKeys` on.
+    case setCaching(KeyName, CachePolicy?)
+    case setTenantCaching(TenantName, CachePolicy)
 
     /// What the audit record of `cancelAndDisable` begins with. A redo reads it.
     package static let disablingEffect = "key disabled"
@@ -42,6 +45,17 @@ package enum LifecycleCommand: Hashable, Sendable {
             return RotationPolicy(of: key, tenant: tenant).isLooser(than: before)
         case .setTenantRotation(let name, let policy):
             return policy.isLooser(than: table.tenant(name)?.rotation ?? RotationPolicy())
+        case .setCaching(let name, let policy):
+            guard var key = table.key(named: name) else { return false }
+            let tenant = table.tenant(name.tenant)
+            let before = CachePolicy(of: key, tenant: tenant)
+            // Partners' copies follow no default, so a policy of the key's own can raise their bounds alone.
+            let atPartners = key.publications.isEmpty ? before : key.caching.policy ?? .off
+            key.caching.policy = policy
+            return CachePolicy(of: key, tenant: tenant).isLooser(than: before)
+                || policy?.isLooser(than: atPartners) == true
+        case .setTenantCaching(let name, let policy):
+            return policy.isLooser(than: table.tenant(name)?.caching.policy ?? .off)
         case .configure(let period, let retention, let audit):
             if let audit, audit < AuditRetention(in: &table).minimum { return true }
             let present = table.lifecycle().settings

@@ -22,6 +22,7 @@ package struct Key: Hashable, Sendable {
     package var floor = KeyVersionNumber.first
     /// Nil where the tenant's default holds.
     package var rotation: RotationPolicy?
+    package var caching = CacheRecord()
     package var transit = TransitSettings()
     /// Nil for a key that does not exist for KMIP clients.
     package var object: ObjectRecord?

@@ -5,6 +5,8 @@ package struct Tenant: Hashable, Sendable {
     package var keys: [TenantKey]
     /// For its AES keys that have no policy of their own.
     package var rotation: RotationPolicy?
+    /// The default for its AES keys.
+    package var caching = CacheRecord()
 
     package init(name: TenantName, keys: [TenantKey]) {
         self.name = name

@@ -20,6 +20,7 @@ extension Key {
         origin?.terms = published.terms
         primary = published.primary
         floor = published.floor
+        follow(published.caching)
         for (place, owners) in published.versions.enumerated() {
             let number = KeyVersionNumber(UInt32(place) + 1)
             if place == versions.count {
@@ -52,7 +53,10 @@ extension Key {
             if isStricter || stopsCompromised, owners != .destroyed { versions[place].adopt(owners, now: now) }
         }
         floor = max(floor, min(published.floor, primary))
+        follow((caching.policy ?? .off).limited(to: published.caching))
     }
+
+    private mutating func follow(_ policy: CachePolicy) { caching.adopt(policy.isOff ? nil : policy) }
 }
 
 extension KeyVersion {

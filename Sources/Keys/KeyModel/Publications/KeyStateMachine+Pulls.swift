@@ -100,6 +100,7 @@ extension KeyStateMachine {
             id: published.id, name: subscription.name, algorithm: published.algorithm,
             createdAt: wiped?.createdAt ?? now, generation: wiped?.generation ?? 0, versions: [])
         copy.specification.purpose = published.purpose
+        copy.caching.note(age: wiped?.caching.longestAge ?? 0)
         copy.origin = KeyOrigin(
             partner: subscription.partner, cluster: subscription.cluster, source: subscription.source,
             terms: published.terms)

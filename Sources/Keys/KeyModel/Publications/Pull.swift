@@ -171,6 +171,8 @@ package struct PublishedKey: Hashable, Sendable {
     package var isEnabled = false
     package var primary = KeyVersionNumber.first
     package var floor = KeyVersionNumber.first
+    /// The key's own policy. A tenant's default stays behind, because its change is no new revision of the key.
+    package var caching = CachePolicy.off
     /// By number, from 1. A partner whose publication is revoked learns of none.
     package var versions: [Version] = []
 
@@ -191,6 +193,7 @@ package struct PublishedKey: Hashable, Sendable {
         guard !isRevoked else { return }
         isEnabled = key.isEnabled
         primary = key.primary
+        caching = key.caching.policy ?? .off
         // A partial restore can leave the floor above the primary version.
         floor = min(key.floor, KeyVersionNumber(UInt32(Key.maximumVersions)))
         versions = key.versions.map {
@@ -203,7 +206,9 @@ package struct PublishedKey: Hashable, Sendable {
 
     fileprivate func isWellFormed(_ hasVersions: Bool) -> Bool {
         let isPublishable = algorithm.purposes.contains(purpose) && purpose != .keyImport && !algorithm.isRaw
-        guard isPublishable, (try? terms.validate()) != nil, versions.count <= Key.maximumVersions else { return false }
+        guard isPublishable, (try? terms.validate()) != nil, versions.count <= Key.maximumVersions,
+            caching.isWellFormed
+        else { return false }
         let hasPrimary = primary >= .first && primary.rawValue <= versions.count
         return (hasVersions ? hasPrimary : versions.isEmpty) && floor >= .first && versions.allSatisfy(\.isWellFormed)
     }

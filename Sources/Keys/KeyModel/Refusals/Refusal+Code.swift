@@ -37,6 +37,8 @@ extension Refusal.Reason {
         case .actionNotPublished: .permissionDenied
         case .noSuchSubscription: .keyNotFound
         case .alreadySubscribed, .subscribedToOtherKey, .wipeStillReported: .alreadyExists
+        case .cacheAgeOutOfRange: .invalidRequest
+        case .keyNotCacheable: .invalidKeyState
         case .unknownResourceKind: .unsupported
         case .malformedResourceName, .malformedResource, .resourceBodyTooLarge, .resourceEntrySize,
             .resourceChangedTwice:

@@ -434,5 +434,9 @@ extension Refusal {
         case wipeStillReported = 2574
         case tooManySubscriptions = 2575
         case subscribedToOtherKey = 2576
+
+        // Cached data keys
+        case cacheAgeOutOfRange = 2640
+        case keyNotCacheable = 2641
     }
 }

@@ -1,12 +1,13 @@
 import Sovereignty
 
 extension RepeatedChange {
-    /// The key that the change is about; nil where it is about a resource.
+    /// The key that the change is about; nil where it is about a resource or a tenant.
     package var key: KeyID? {
         switch self {
         case .disableKey(let id), .changeVersion(let id, _, _, _), .revokeGrant(let id, _), .recordExport(let id, _, _):
             id
-        case .deleteResource, .destroySecret: nil
+        case .limitCaching(let id, _): id
+        case .deleteResource, .destroySecret, .limitTenantCaching: nil
         }
     }
 
@@ -27,10 +28,15 @@ extension RepeatedChange {
     /// The version that the change is about. Nil where it is about the key, or about all of its versions.
     package var version: KeyVersionNumber? {
         switch self {
-        case .disableKey, .revokeGrant, .deleteResource, .destroySecret: nil
+        case .disableKey, .revokeGrant, .deleteResource, .destroySecret, .limitCaching, .limitTenantCaching: nil
         case .changeVersion(_, let number, _, _): number
         case .recordExport(_, let number, _): number
         }
+    }
+
+    /// Whether the change has to be made again after others, although it was made before them too.
+    package var dependsOnOrder: Bool {
+        if case .limitCaching = self { true } else { false }
     }
 
     /// Whether the change revokes this grant of its key.
@@ -42,7 +48,7 @@ extension RepeatedChange {
 
 extension Key {
     /// Makes a change of this key again, as far as the key has its versions. Grants are not part of a key.
-    package mutating func redo(_ change: RepeatedChange, now: Int64) {
+    package mutating func redo(_ change: RepeatedChange, tenant: Tenant? = nil, now: Int64) {
         switch change {
         case .disableKey: isEnabled = false
         case .changeVersion(_, let number, let change, let time):
@@ -53,7 +59,8 @@ extension Key {
             for place in places {
                 versions[place].redo(change, madeAt: min(max(time, 0), Milliseconds.latest), now: now)
             }
-        case .revokeGrant, .deleteResource, .destroySecret: break
+        case .limitCaching(_, let lost): redoCaching(lost, tenant: tenant)
+        case .revokeGrant, .deleteResource, .destroySecret, .limitTenantCaching: break
         case .recordExport(_, let number, let export): redo(export, of: number)
         }
     }

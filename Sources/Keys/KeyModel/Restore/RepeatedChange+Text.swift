@@ -14,6 +14,7 @@ extension RepeatedChange {
     /// An export is `exported KEYID VERSION TIME RECIPIENT APPROVAL REQUESTER`, with `-` for an unknown approval.
     /// The deletion of a resource is `delete KIND PATH GENERATION`, with the number of the kind. The destruction of a
     /// secret is `destroy-secret PATH ID VERSIONS FROM UNTIL`, with `all` for a removal.
+    /// A cache policy is `cache KEYID AGE MESSAGES`, `cache KEYID inherit` or `cache-tenant TENANT AGE MESSAGES`.
     package var text: String {
         switch self {
         case .disableKey(let key): "disable \(key)"
@@ -26,6 +27,8 @@ extension RepeatedChange {
         case .deleteResource(let id, let generation): "delete \(id.kind) \(id.path) \(generation)"
         case .destroySecret(let id, let secret, let versions, let period):
             "destroy-secret \(id.path) \(secret) \(versions?.text ?? "all") \(period.lowerBound) \(period.upperBound)"
+        case .limitCaching(let key, let policy): "cache \(key) \(policy?.words ?? "inherit")"
+        case .limitTenantCaching(let tenant, let policy): "cache-tenant \(tenant) \(policy.words)"
         }
     }
 
@@ -48,9 +51,19 @@ extension RepeatedChange {
             self = .destroySecret(id, secret, versions, writtenIn: start...end)
             return
         }
+        if words.count == 4, words[0] == "cache-tenant" {
+            guard let tenant = try? TenantName(words[1]), let policy = CachePolicy(age: words[2], messages: words[3])
+            else { return nil }
+            self = .limitTenantCaching(tenant, policy)
+            return
+        }
         guard words.count >= 2, let key = KeyID(hexadecimal: words[1]) else { return nil }
         if words[0] == "disable", words.count == 2 {
             self = .disableKey(key)
+        } else if words[0] == "cache", words.count == 3, words[2] == "inherit" {
+            self = .limitCaching(key, nil)
+        } else if words[0] == "cache", words.count == 4, let policy = CachePolicy(age: words[2], messages: words[3]) {
+            self = .limitCaching(key, policy)
         } else if words[0] == "revoke", words.count == 3, NameRules.isName(words[2]) {
             self = .revokeGrant(key, id: words[2])
         } else if words[0] == "exported", words.count == 7, let number = UInt32(words[2]),
@@ -75,6 +88,16 @@ extension RepeatedChange.VersionChange {
         case .scheduledForDestruction: "scheduled"
         case .destroyed: "destroyed"
         }
+    }
+}
+
+extension CachePolicy {
+    fileprivate var words: String { "\(maxAge) \(maxMessages)" }
+
+    fileprivate init?(age: String, messages: String) {
+        guard let age = Int64(age), let messages = UInt64(messages) else { return nil }
+        self.init(maxAge: age, maxMessages: messages)
+        guard isWellFormed else { return nil }
     }
 }
 

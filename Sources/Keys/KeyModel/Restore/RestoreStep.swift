@@ -52,4 +52,9 @@ package enum RepeatedChange: Hashable, Sendable {
     /// Destroys versions of the secret with this id, or for nil removes it. That leaves a new receipt. It spares
     /// versions that were written outside the period, which is in milliseconds since 1970.
     case destroySecret(ResourceID, SecretID, VersionSet?, writtenIn: ClosedRange<Int64>)
+    /// Lowers the key's cache policy to a lost one, or for nil to its tenant's default. It raises no bound, but
+    /// receipts count with the lost age.
+    case limitCaching(KeyID, CachePolicy?)
+    /// The same for a tenant's default.
+    case limitTenantCaching(TenantName, CachePolicy)
 }

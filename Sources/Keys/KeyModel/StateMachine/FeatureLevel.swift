@@ -41,6 +41,8 @@ package enum FeatureLevel {
     package static let publications = codedRefusals
     /// Audit records, also those in log entries, have the `traceparent` of their request.
     package static let traces = codedRefusals
+    /// Cache policies of keys and tenants.
+    package static let cachedDataKeys = codedRefusals
     /// The newest behaviour which this program knows.
     package static let highest = codedRefusals
 

@@ -17,6 +17,7 @@ extension KeyStateMachine {
         case .releaseAudit(let age): try releaseAudit(olderThan: age, gate, in: &table)
         case .loosenRule(let staleness, let jurisdictions):
             var record = try placement(of: &table)
+            noteStaleness(from: record.placement.maxStaleness, to: staleness, in: &table)
             record.placement.maxStaleness = staleness
             record.placement.servePlaintextAt = jurisdictions
             table.setPlacement(record)

@@ -30,6 +30,8 @@ extension KeyStateMachine {
             var tenant = table.tenant(name) ?? Tenant(name: name, keys: [])
             tenant.rotation = policy == RotationPolicy() ? nil : policy
             table.put(tenant)
+        case .setCaching(let name, let policy): return try setCaching(policy, of: name, in: &table)
+        case .setTenantCaching(let name, let policy): try setCaching(policy, ofTenant: name, in: &table)
         case .configure(let period, let retention, let audit):
             table.setLifecycle(try configured(period, retention, audit, in: &table))
         case .requestTurnover(let tenantKeys):
@@ -68,6 +70,8 @@ extension KeyStateMachine {
             try policy?.check()
             try checkRotatable(key(name, in: &table))
         case .setTenantRotation(_, let policy): try policy.check()
+        case .setCaching(let name, let policy): try checkCaching(policy, of: name, in: &table)
+        case .setTenantCaching(_, let policy): try checkCaching(policy, of: nil, in: &table)
         case .configure(let period, let retention, let audit): _ = try configured(period, retention, audit, in: &table)
         case .requestTurnover, .attestWipe, .cancelAndDisable: break
         }

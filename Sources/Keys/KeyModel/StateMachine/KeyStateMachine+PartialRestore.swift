@@ -86,6 +86,7 @@ extension Key {
     package func checkAddable(grants: [Grant], featureLevel: UInt32) throws(Refusal) {
         try specification.validate(featureLevel: featureLevel)
         try rotation?.check()
+        try caching.checkRestored(featureLevel: featureLevel)
         try transit.validate(for: specification)
         try checkRestoredObject(featureLevel: featureLevel)
         try checkRestoredPublications(featureLevel: featureLevel)

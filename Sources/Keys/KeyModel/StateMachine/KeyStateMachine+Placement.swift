@@ -148,6 +148,7 @@ extension KeyStateMachine {
                 throw Refusal(.regionJurisdictionsFixed, .name(region.name))
             }
         }
+        noteStaleness(from: present.placement.maxStaleness, to: record.placement.maxStaleness, in: &table)
         table.setPlacement(record)
         return .accepted
     }

@@ -178,10 +178,13 @@ extension KeyStateMachine {
             }
             return replace(resource, with: nil, of: kind, in: &table)
         }
+        if case .limitTenantCaching(let name, let lost) = change {
+            return redoCaching(lost, ofTenant: name, in: &table)
+        }
         if case .disableKey(let id) = change { redoDisabling(ofCopy: id, now: now, in: &table) }
         guard let before = change.key.flatMap({ table.key($0) }) else { return }
         var key = before
-        key.redo(change, now: now)
+        key.redo(change, tenant: table.tenant(key.tenant), now: now)
         guard key != before else { return }
         // The record of an export does not count as a new generation of the key.
         if case .recordExport = change { return table.put(key) }

@@ -88,6 +88,9 @@ extension KeyStateMachine {
         switch item {
         case .lifecycle(var settings, let elapsed):
             settings.auditRetention = auditRetention(restoring: settings.auditRetention, in: &table)
+            if settings.formerStaleness != 0 {
+                try FeatureLevel.validate(FeatureLevel.cachedDataKeys, inForce: table.featureLevel())
+            }
             var record = table.lifecycle()
             record.settings = settings
             record.elapsed = max(record.elapsed, elapsed)
@@ -143,6 +146,7 @@ extension KeyStateMachine {
     private static func restore<Table: KeyTable>(
         _ part: Tenant, under number: EpochNumber, in table: inout Table
     ) throws(Refusal) {
+        try part.caching.checkRestored(featureLevel: table.featureLevel())
         var tenant = table.tenant(part.name) ?? Tenant(name: part.name, keys: [])
         let added = part.keys.filter { key in tenant.current.map { $0.number < key.number } ?? true }
         guard var epoch = table.epoch(number), added.allSatisfy({ $0.epoch == number }) else {
@@ -153,6 +157,7 @@ extension KeyStateMachine {
         }
         tenant.keys += added
         tenant.rotation = part.rotation
+        tenant.caching = part.caching
         epoch.tenantKeys &+= UInt64(added.count)
         table.put(tenant)
         if !added.isEmpty { table.put(epoch) }
@@ -167,6 +172,7 @@ extension KeyStateMachine {
         }
         try checkNameIsFree(part.name, in: &table)
         try part.checkRestoredObject(featureLevel: table.featureLevel())
+        try part.caching.checkRestored(featureLevel: table.featureLevel())
         try part.checkRestoredPublications(featureLevel: table.featureLevel())
         var key = present ?? part
         key.versions = present?.versions ?? []

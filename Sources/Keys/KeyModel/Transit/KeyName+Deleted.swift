@@ -52,7 +52,8 @@ extension KeyCommand.Body {
         case .rotateKey(let name, _, _, _), .activateVersion(let name, _), .disableKey(let name), .enableKey(let name),
             .setTags(let name, _), .changeTags(let name, _), .lifecycle(.changeState(let name, _, _)),
             .lifecycle(.setFloor(let name, _)), .lifecycle(.setRotation(let name, _)),
-            .lifecycle(.cancelAndDisable(let name)), .access(.export(let name, _, _)),
+            .lifecycle(.setCaching(let name, _)), .lifecycle(.cancelAndDisable(let name)),
+            .access(.export(let name, _, _)),
             .access(.createGrant(let name, _)), .access(.revokeGrant(let name, _)):
             name
         case .importVersion(let version): version.name

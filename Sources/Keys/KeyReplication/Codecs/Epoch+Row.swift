@@ -86,6 +86,7 @@ extension Tenant: StoredRow {
                 return read
             })
         if proto.hasRotation { rotation = RotationPolicy(proto.rotation) }
+        if proto.hasCaching { caching = try CacheRecord(proto.caching) }
     }
 
     package var proto: ProtoTenantRow {
@@ -101,6 +102,7 @@ extension Tenant: StoredRow {
             return key
         }
         if let rotation { row.rotation = rotation.proto }
+        if !caching.isUnused { row.caching = caching.proto }
         return row
     }
 }

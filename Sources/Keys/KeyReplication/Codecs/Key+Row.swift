@@ -13,6 +13,7 @@ extension Key: StoredRow {
         if proto.hasSpecification { try specification.read(proto.specification) }
         floor = KeyVersionNumber(max(1, proto.floor))
         if proto.hasRotation { rotation = RotationPolicy(proto.rotation) }
+        if proto.hasCaching { caching = try CacheRecord(proto.caching) }
         if proto.hasTransit { transit = TransitSettings(proto.transit) }
         if proto.hasObject { object = ObjectRecord(proto.object) }
         publications = try proto.publications.map(Publication.init(_:))
@@ -35,6 +36,7 @@ extension Key: StoredRow {
         if let rest = specification.proto { row.specification = rest }
         if floor != .first { row.floor = floor.rawValue }
         if let rotation { row.rotation = rotation.proto }
+        if !caching.isUnused { row.caching = caching.proto }
         if transit != TransitSettings() { row.transit = transit.proto }
         if let object { row.object = object.proto }
         row.publications = publications.map(\.proto)

@@ -13,6 +13,7 @@ extension LifecycleRecord: StoredRow {
         outgoingEpoch = EpochNumber(proto.outgoingEpoch)
         outgoingTenantKeys = EpochNumber(proto.outgoingTenantKeys)
         recoveredAt = try time(proto.recoveredAt)
+        settings.formerStaleness = try time(proto.formerStaleness)
         formerHolders = try proto.formerHolders.map { row throws(CodecError) in
             FormerHolder(try Wipe(row.wipe), oldestEpoch: EpochNumber(row.oldestEpoch))
         }
@@ -28,6 +29,7 @@ extension LifecycleRecord: StoredRow {
             if let retention = settings.auditRetention { $0.auditRetention = retention }
             $0.auditReleasedBefore = auditReleasedBefore
             $0.recoveredAt = recoveredAt
+            $0.formerStaleness = settings.formerStaleness
             $0.formerHolders = formerHolders.map { former in
                 .with {
                     $0.wipe = former.wipe.proto

@@ -24,6 +24,8 @@ extension LifecycleCommand {
         case 10: self = .requestTurnover(tenantKeys: row.tenantKeys)
         case 11: self = .attestWipe(replica: row.replica, by: row.name)
         case 12: self = .cancelAndDisable(try key())
+        case 13: self = .setCaching(try key(), row.hasCache ? CachePolicy(row.cache) : nil)
+        case 14: self = .setTenantCaching(try legal(row.name, TenantName.init(_:)), CachePolicy(row.cache))
         default: throw CodecError("a lifecycle command is of a kind that is not known here")
         }
     }
@@ -73,6 +75,14 @@ extension LifecycleCommand {
         case .cancelAndDisable(let name):
             row.kind = 12
             row.name = name.description
+        case .setCaching(let name, let policy):
+            row.kind = 13
+            row.name = name.description
+            if let policy { row.cache = policy.proto }
+        case .setTenantCaching(let name, let policy):
+            row.kind = 14
+            row.name = name.rawValue
+            row.cache = policy.proto
         }
         return row
     }

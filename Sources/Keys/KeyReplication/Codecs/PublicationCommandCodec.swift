@@ -157,6 +157,7 @@ extension PublishedKey {
         isEnabled = row.enabled
         primary = KeyVersionNumber(row.primary)
         floor = KeyVersionNumber(row.floor)
+        caching = CachePolicy(row.caching)
         versions = try row.versions.map { version throws(CodecError) in
             Version(
                 state: try KeyState(version.state), createdAt: version.createdAt,
@@ -175,6 +176,7 @@ extension PublishedKey {
         row.enabled = isEnabled
         row.primary = primary.rawValue
         row.floor = floor.rawValue
+        if caching != .off { row.caching = caching.proto }
         row.versions = versions.map { version in
             .with {
                 $0.state = version.state.proto

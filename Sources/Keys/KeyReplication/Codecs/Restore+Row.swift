@@ -82,6 +82,12 @@ extension RepeatedChange {
             self = .deleteResource(try ResourceID(proto.resource), generation: proto.generation)
             return
         }
+        let lost = CachePolicy(proto.cache)
+        guard lost.isWellFormed else { throw CodecError("a cache policy is out of range") }
+        if proto.kind == 8 {
+            self = .limitTenantCaching(try legal(proto.tenant, TenantName.init(_:)), lost)
+            return
+        }
         let key = try required(KeyID(proto.key), "a key's id")
         switch proto.kind {
         case 1: self = .disableKey(key)
@@ -95,6 +101,7 @@ extension RepeatedChange {
             let period = proto.writtenFrom...proto.writtenUntil
             self = .destroySecret(try ResourceID(proto.resource), key, versions, writtenIn: period)
         case 4: self = .recordExport(key, KeyVersionNumber(proto.version), KeyExport(proto.export))
+        case 7: self = .limitCaching(key, proto.hasCache ? lost : nil)
         default: throw CodecError("a repeated change is of a kind that is not known here")
         }
     }
@@ -131,6 +138,14 @@ extension RepeatedChange {
             row.kind = 5
             row.resource = id.proto
             row.generation = generation
+        case .limitCaching(let key, let policy):
+            row.kind = 7
+            row.key = Data(key.bytes)
+            if let policy { row.cache = policy.proto }
+        case .limitTenantCaching(let tenant, let policy):
+            row.kind = 8
+            row.tenant = tenant.rawValue
+            row.cache = policy.proto
         }
         return row
     }

@@ -3,7 +3,8 @@ package import KeyModel
 // The numbers are those of `KeyRow` and its parts in key_model.proto and lifecycle.proto.
 
 extension Key {
-    /// Reads any row whose texts are ASCII, except those of KMIP objects, published keys and copies.
+    /// Reads any row whose texts are ASCII, except those of KMIP objects, published keys, copies, and keys that have
+    /// had a cache policy of their own.
     @inline(never)
     package static func direct(from bytes: [UInt8]) -> Key? { FieldReader.read(bytes) { $0.key() } }
 
@@ -11,7 +12,7 @@ extension Key {
         guard object == nil, publications.isEmpty, origin == nil, versions.allSatisfy(\.deliveries.isEmpty) else {
             return nil
         }
-        return FieldWriter.bytes { $0.write(self) }
+        return caching.isUnused ? FieldWriter.bytes { $0.write(self) } : nil
     }
 }
 

@@ -457,11 +457,22 @@ package nonisolated struct ProtoTenantRow: Sendable {
   /// Clears the value of `rotation`. Subsequent reads from it will return its default value.
   package mutating func clearRotation() {self._rotation = nil}
 
+  /// from feature level 5 on
+  package var caching: ProtoCacheRow {
+    get {_caching ?? ProtoCacheRow()}
+    set {_caching = newValue}
+  }
+  /// Returns true if `caching` has been explicitly set.
+  package var hasCaching: Bool {self._caching != nil}
+  /// Clears the value of `caching`. Subsequent reads from it will return its default value.
+  package mutating func clearCaching() {self._caching = nil}
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
 
   fileprivate var _rotation: ProtoRotationRow? = nil
+  fileprivate var _caching: ProtoCacheRow? = nil
 }
 
 package nonisolated struct ProtoKeyStateRow: Sendable {
@@ -796,6 +807,16 @@ package nonisolated struct ProtoKeyRow: @unchecked Sendable {
   package var hasOrigin: Bool {_storage._origin != nil}
   /// Clears the value of `origin`. Subsequent reads from it will return its default value.
   package mutating func clearOrigin() {_uniqueStorage()._origin = nil}
+
+  /// from feature level 5 on
+  package var caching: ProtoCacheRow {
+    get {_storage._caching ?? ProtoCacheRow()}
+    set {_uniqueStorage()._caching = newValue}
+  }
+  /// Returns true if `caching` has been explicitly set.
+  package var hasCaching: Bool {_storage._caching != nil}
+  /// Clears the value of `caching`. Subsequent reads from it will return its default value.
+  package mutating func clearCaching() {_uniqueStorage()._caching = nil}
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -2253,12 +2274,22 @@ package nonisolated struct ProtoPullAnswerRow: @unchecked Sendable {
 
     package var versions: [ProtoPullAnswerRow.Version] = []
 
+    package var caching: ProtoCachePolicyRow {
+      get {_caching ?? ProtoCachePolicyRow()}
+      set {_caching = newValue}
+    }
+    /// Returns true if `caching` has been explicitly set.
+    package var hasCaching: Bool {self._caching != nil}
+    /// Clears the value of `caching`. Subsequent reads from it will return its default value.
+    package mutating func clearCaching() {self._caching = nil}
+
     package var unknownFields = SwiftProtobuf.UnknownStorage()
 
     package init() {}
 
     fileprivate var _terms: ProtoTermsRow? = nil
     fileprivate var _revision: ProtoRevisionRow? = nil
+    fileprivate var _caching: ProtoCachePolicyRow? = nil
   }
 
   package init() {}
@@ -2890,6 +2921,21 @@ package nonisolated struct ProtoRepeatedChangeRow: @unchecked Sendable {
   package var writtenUntil: Int64 {
     get {_storage._writtenUntil}
     set {_uniqueStorage()._writtenUntil = newValue}
+  }
+
+  /// Kind 7 limits the cache policy of a key, and kind 8 that of this tenant.
+  package var cache: ProtoCachePolicyRow {
+    get {_storage._cache ?? ProtoCachePolicyRow()}
+    set {_uniqueStorage()._cache = newValue}
+  }
+  /// Returns true if `cache` has been explicitly set.
+  package var hasCache: Bool {_storage._cache != nil}
+  /// Clears the value of `cache`. Subsequent reads from it will return its default value.
+  package mutating func clearCache() {_uniqueStorage()._cache = nil}
+
+  package var tenant: String {
+    get {_storage._tenant}
+    set {_uniqueStorage()._tenant = newValue}
   }
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
@@ -4526,7 +4572,7 @@ nonisolated extension ProtoTenantKeyRow: SwiftProtobuf.Message, SwiftProtobuf._M
 
 nonisolated extension ProtoTenantRow: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".TenantRow"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}keys\0\u{1}rotation\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}keys\0\u{1}rotation\0\u{1}caching\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -4537,6 +4583,7 @@ nonisolated extension ProtoTenantRow: SwiftProtobuf.Message, SwiftProtobuf._Mess
       case 1: try { try decoder.decodeSingularStringField(value: &self.name) }()
       case 2: try { try decoder.decodeRepeatedMessageField(value: &self.keys) }()
       case 3: try { try decoder.decodeSingularMessageField(value: &self._rotation) }()
+      case 4: try { try decoder.decodeSingularMessageField(value: &self._caching) }()
       default: break
       }
     }
@@ -4556,6 +4603,9 @@ nonisolated extension ProtoTenantRow: SwiftProtobuf.Message, SwiftProtobuf._Mess
     try { if let v = self._rotation {
       try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
     } }()
+    try { if let v = self._caching {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 4)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -4563,6 +4613,7 @@ nonisolated extension ProtoTenantRow: SwiftProtobuf.Message, SwiftProtobuf._Mess
     if lhs.name != rhs.name {return false}
     if lhs.keys != rhs.keys {return false}
     if lhs._rotation != rhs._rotation {return false}
+    if lhs._caching != rhs._caching {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -4936,7 +4987,7 @@ nonisolated extension ProtoTagRow: SwiftProtobuf.Message, SwiftProtobuf._Message
 
 nonisolated extension ProtoKeyRow: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".KeyRow"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}placement\0\u{1}tenant\0\u{1}name\0\u{1}algorithm\0\u{3}created_at\0\u{1}generation\0\u{1}primary\0\u{1}versions\0\u{1}tags\0\u{1}enabled\0\u{1}specification\0\u{1}floor\0\u{1}rotation\0\u{1}transit\0\u{1}object\0\u{1}publications\0\u{1}origin\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}placement\0\u{1}tenant\0\u{1}name\0\u{1}algorithm\0\u{3}created_at\0\u{1}generation\0\u{1}primary\0\u{1}versions\0\u{1}tags\0\u{1}enabled\0\u{1}specification\0\u{1}floor\0\u{1}rotation\0\u{1}transit\0\u{1}object\0\u{1}publications\0\u{1}origin\0\u{1}caching\0")
 
   fileprivate class _StorageClass {
     var _id: Data = Data()
@@ -4957,6 +5008,7 @@ nonisolated extension ProtoKeyRow: SwiftProtobuf.Message, SwiftProtobuf._Message
     var _object: ProtoObjectRow? = nil
     var _publications: [ProtoPublicationRow] = []
     var _origin: ProtoKeyOriginRow? = nil
+    var _caching: ProtoCacheRow? = nil
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -4985,6 +5037,7 @@ nonisolated extension ProtoKeyRow: SwiftProtobuf.Message, SwiftProtobuf._Message
       _object = source._object
       _publications = source._publications
       _origin = source._origin
+      _caching = source._caching
     }
   }
 
@@ -5021,6 +5074,7 @@ nonisolated extension ProtoKeyRow: SwiftProtobuf.Message, SwiftProtobuf._Message
         case 16: try { try decoder.decodeSingularMessageField(value: &_storage._object) }()
         case 17: try { try decoder.decodeRepeatedMessageField(value: &_storage._publications) }()
         case 18: try { try decoder.decodeSingularMessageField(value: &_storage._origin) }()
+        case 19: try { try decoder.decodeSingularMessageField(value: &_storage._caching) }()
         default: break
         }
       }
@@ -5087,6 +5141,9 @@ nonisolated extension ProtoKeyRow: SwiftProtobuf.Message, SwiftProtobuf._Message
       try { if let v = _storage._origin {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 18)
       } }()
+      try { if let v = _storage._caching {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 19)
+      } }()
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -5114,6 +5171,7 @@ nonisolated extension ProtoKeyRow: SwiftProtobuf.Message, SwiftProtobuf._Message
         if _storage._object != rhs_storage._object {return false}
         if _storage._publications != rhs_storage._publications {return false}
         if _storage._origin != rhs_storage._origin {return false}
+        if _storage._caching != rhs_storage._caching {return false}
         return true
       }
       if !storagesAreEqual {return false}
@@ -7500,7 +7558,7 @@ nonisolated extension ProtoPullAnswerRow.Version: SwiftProtobuf.Message, SwiftPr
 
 nonisolated extension ProtoPullAnswerRow.Key: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = ProtoPullAnswerRow.protoMessageName + ".Key"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}algorithm\0\u{1}purpose\0\u{1}terms\0\u{1}revision\0\u{1}enabled\0\u{1}primary\0\u{1}floor\0\u{1}versions\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}algorithm\0\u{1}purpose\0\u{1}terms\0\u{1}revision\0\u{1}enabled\0\u{1}primary\0\u{1}floor\0\u{1}versions\0\u{1}caching\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -7517,6 +7575,7 @@ nonisolated extension ProtoPullAnswerRow.Key: SwiftProtobuf.Message, SwiftProtob
       case 7: try { try decoder.decodeSingularUInt32Field(value: &self.primary) }()
       case 8: try { try decoder.decodeSingularUInt32Field(value: &self.floor) }()
       case 9: try { try decoder.decodeRepeatedMessageField(value: &self.versions) }()
+      case 10: try { try decoder.decodeSingularMessageField(value: &self._caching) }()
       default: break
       }
     }
@@ -7554,6 +7613,9 @@ nonisolated extension ProtoPullAnswerRow.Key: SwiftProtobuf.Message, SwiftProtob
     if !self.versions.isEmpty {
       try visitor.visitRepeatedMessageField(value: self.versions, fieldNumber: 9)
     }
+    try { if let v = self._caching {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 10)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -7567,6 +7629,7 @@ nonisolated extension ProtoPullAnswerRow.Key: SwiftProtobuf.Message, SwiftProtob
     if lhs.primary != rhs.primary {return false}
     if lhs.floor != rhs.floor {return false}
     if lhs.versions != rhs.versions {return false}
+    if lhs._caching != rhs._caching {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -8514,7 +8577,7 @@ nonisolated extension ProtoBackupCommandRow: SwiftProtobuf.Message, SwiftProtobu
 
 nonisolated extension ProtoRepeatedChangeRow: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".RepeatedChangeRow"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}kind\0\u{1}key\0\u{1}version\0\u{1}change\0\u{1}at\0\u{1}grant\0\u{1}export\0\u{1}resource\0\u{1}generation\0\u{3}secret_versions\0\u{3}written_from\0\u{3}written_until\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}kind\0\u{1}key\0\u{1}version\0\u{1}change\0\u{1}at\0\u{1}grant\0\u{1}export\0\u{1}resource\0\u{1}generation\0\u{3}secret_versions\0\u{3}written_from\0\u{3}written_until\0\u{1}cache\0\u{1}tenant\0")
 
   fileprivate class _StorageClass {
     var _kind: UInt32 = 0
@@ -8529,6 +8592,8 @@ nonisolated extension ProtoRepeatedChangeRow: SwiftProtobuf.Message, SwiftProtob
     var _secretVersions: String? = nil
     var _writtenFrom: Int64 = 0
     var _writtenUntil: Int64 = 0
+    var _cache: ProtoCachePolicyRow? = nil
+    var _tenant: String = String()
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -8551,6 +8616,8 @@ nonisolated extension ProtoRepeatedChangeRow: SwiftProtobuf.Message, SwiftProtob
       _secretVersions = source._secretVersions
       _writtenFrom = source._writtenFrom
       _writtenUntil = source._writtenUntil
+      _cache = source._cache
+      _tenant = source._tenant
     }
   }
 
@@ -8581,6 +8648,8 @@ nonisolated extension ProtoRepeatedChangeRow: SwiftProtobuf.Message, SwiftProtob
         case 10: try { try decoder.decodeSingularStringField(value: &_storage._secretVersions) }()
         case 11: try { try decoder.decodeSingularInt64Field(value: &_storage._writtenFrom) }()
         case 12: try { try decoder.decodeSingularInt64Field(value: &_storage._writtenUntil) }()
+        case 13: try { try decoder.decodeSingularMessageField(value: &_storage._cache) }()
+        case 14: try { try decoder.decodeSingularStringField(value: &_storage._tenant) }()
         default: break
         }
       }
@@ -8629,6 +8698,12 @@ nonisolated extension ProtoRepeatedChangeRow: SwiftProtobuf.Message, SwiftProtob
       if _storage._writtenUntil != 0 {
         try visitor.visitSingularInt64Field(value: _storage._writtenUntil, fieldNumber: 12)
       }
+      try { if let v = _storage._cache {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 13)
+      } }()
+      if !_storage._tenant.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._tenant, fieldNumber: 14)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -8650,6 +8725,8 @@ nonisolated extension ProtoRepeatedChangeRow: SwiftProtobuf.Message, SwiftProtob
         if _storage._secretVersions != rhs_storage._secretVersions {return false}
         if _storage._writtenFrom != rhs_storage._writtenFrom {return false}
         if _storage._writtenUntil != rhs_storage._writtenUntil {return false}
+        if _storage._cache != rhs_storage._cache {return false}
+        if _storage._tenant != rhs_storage._tenant {return false}
         return true
       }
       if !storagesAreEqual {return false}

@@ -169,6 +169,8 @@ package nonisolated struct ProtoLifecycleRow: Sendable {
 
   package var recoveredAt: Int64 = 0
 
+  package var formerStaleness: Int64 = 0
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package nonisolated struct FormerHolder: Sendable {
@@ -260,7 +262,7 @@ package nonisolated struct ProtoLifecycleCommandRow: Sendable {
 
   /// 1 deactivate, 2 compromise, 3 schedule destruction, 4 cancel it, 5 destroy, 6 set floor, 7 set rotation,
   /// 8 set a tenant's rotation, 9 configure, 10 request turnover, 11 attest a wipe,
-  /// and from feature level 5 on: 12 cancel a destruction and disable
+  /// and from feature level 5 on: 12 cancel a destruction and disable, 13 set a key's cache policy, 14 set a tenant's
   package var kind: UInt32 = 0
 
   /// of a key, a tenant, or who attests
@@ -320,6 +322,16 @@ package nonisolated struct ProtoLifecycleCommandRow: Sendable {
   /// Clears the value of `auditRetention`. Subsequent reads from it will return its default value.
   package mutating func clearAuditRetention() {self._auditRetention = nil}
 
+  /// from feature level 5 on
+  package var cache: ProtoCachePolicyRow {
+    get {_cache ?? ProtoCachePolicyRow()}
+    set {_cache = newValue}
+  }
+  /// Returns true if `cache` has been explicitly set.
+  package var hasCache: Bool {self._cache != nil}
+  /// Clears the value of `cache`. Subsequent reads from it will return its default value.
+  package mutating func clearCache() {self._cache = nil}
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -329,6 +341,7 @@ package nonisolated struct ProtoLifecycleCommandRow: Sendable {
   fileprivate var _epochPeriod: Int64? = nil
   fileprivate var _backupRetention: Int64? = nil
   fileprivate var _auditRetention: Int64? = nil
+  fileprivate var _cache: ProtoCachePolicyRow? = nil
 }
 
 package nonisolated struct ProtoAuditAnchorRow: Sendable {
@@ -510,6 +523,47 @@ package nonisolated struct ProtoEscrowRow: Sendable {
   }
 
   package init() {}
+}
+
+/// From feature level 5 on.
+package nonisolated struct ProtoCachePolicyRow: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// 0 for no caching
+  package var maxAge: Int64 = 0
+
+  /// 0 for no bound
+  package var maxMessages: UInt64 = 0
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+}
+
+/// Absent where nobody has ever set a policy.
+package nonisolated struct ProtoCacheRow: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var policy: ProtoCachePolicyRow {
+    get {_policy ?? ProtoCachePolicyRow()}
+    set {_policy = newValue}
+  }
+  /// Returns true if `policy` has been explicitly set.
+  package var hasPolicy: Bool {self._policy != nil}
+  /// Clears the value of `policy`. Subsequent reads from it will return its default value.
+  package mutating func clearPolicy() {self._policy = nil}
+
+  package var longestAge: Int64 = 0
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _policy: ProtoCachePolicyRow? = nil
 }
 
 // MARK: - Code below here is support for the SwiftProtobuf runtime.
@@ -756,7 +810,7 @@ nonisolated extension ProtoWipeRow: SwiftProtobuf.Message, SwiftProtobuf._Messag
 
 nonisolated extension ProtoLifecycleRow: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".LifecycleRow"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}epoch_period\0\u{3}backup_retention\0\u{1}elapsed\0\u{3}outgoing_epoch\0\u{3}outgoing_tenant_keys\0\u{3}former_holders\0\u{4}'audit_retention\0\u{3}audit_released_before\0\u{4}\u{e}recovered_at\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}epoch_period\0\u{3}backup_retention\0\u{1}elapsed\0\u{3}outgoing_epoch\0\u{3}outgoing_tenant_keys\0\u{3}former_holders\0\u{4}'audit_retention\0\u{3}audit_released_before\0\u{4}\u{e}recovered_at\0\u{3}former_staleness\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -773,6 +827,7 @@ nonisolated extension ProtoLifecycleRow: SwiftProtobuf.Message, SwiftProtobuf._M
       case 45: try { try decoder.decodeSingularInt64Field(value: &self._auditRetention) }()
       case 46: try { try decoder.decodeSingularInt64Field(value: &self.auditReleasedBefore) }()
       case 60: try { try decoder.decodeSingularInt64Field(value: &self.recoveredAt) }()
+      case 61: try { try decoder.decodeSingularInt64Field(value: &self.formerStaleness) }()
       default: break
       }
     }
@@ -810,6 +865,9 @@ nonisolated extension ProtoLifecycleRow: SwiftProtobuf.Message, SwiftProtobuf._M
     if self.recoveredAt != 0 {
       try visitor.visitSingularInt64Field(value: self.recoveredAt, fieldNumber: 60)
     }
+    if self.formerStaleness != 0 {
+      try visitor.visitSingularInt64Field(value: self.formerStaleness, fieldNumber: 61)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -823,6 +881,7 @@ nonisolated extension ProtoLifecycleRow: SwiftProtobuf.Message, SwiftProtobuf._M
     if lhs._auditRetention != rhs._auditRetention {return false}
     if lhs.auditReleasedBefore != rhs.auditReleasedBefore {return false}
     if lhs.recoveredAt != rhs.recoveredAt {return false}
+    if lhs.formerStaleness != rhs.formerStaleness {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -999,7 +1058,7 @@ nonisolated extension ProtoUsageRow.Total: SwiftProtobuf.Message, SwiftProtobuf.
 
 nonisolated extension ProtoLifecycleCommandRow: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".LifecycleCommandRow"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}kind\0\u{1}name\0\u{1}version\0\u{1}wait\0\u{3}even_if_used\0\u{1}rotation\0\u{3}epoch_period\0\u{3}backup_retention\0\u{3}tenant_keys\0\u{1}replica\0\u{4}#audit_retention\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}kind\0\u{1}name\0\u{1}version\0\u{1}wait\0\u{3}even_if_used\0\u{1}rotation\0\u{3}epoch_period\0\u{3}backup_retention\0\u{3}tenant_keys\0\u{1}replica\0\u{4}#audit_retention\0\u{1}cache\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1018,6 +1077,7 @@ nonisolated extension ProtoLifecycleCommandRow: SwiftProtobuf.Message, SwiftProt
       case 9: try { try decoder.decodeSingularBoolField(value: &self.tenantKeys) }()
       case 10: try { try decoder.decodeSingularUInt64Field(value: &self.replica) }()
       case 45: try { try decoder.decodeSingularInt64Field(value: &self._auditRetention) }()
+      case 46: try { try decoder.decodeSingularMessageField(value: &self._cache) }()
       default: break
       }
     }
@@ -1061,6 +1121,9 @@ nonisolated extension ProtoLifecycleCommandRow: SwiftProtobuf.Message, SwiftProt
     try { if let v = self._auditRetention {
       try visitor.visitSingularInt64Field(value: v, fieldNumber: 45)
     } }()
+    try { if let v = self._cache {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 46)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1076,6 +1139,7 @@ nonisolated extension ProtoLifecycleCommandRow: SwiftProtobuf.Message, SwiftProt
     if lhs.tenantKeys != rhs.tenantKeys {return false}
     if lhs.replica != rhs.replica {return false}
     if lhs._auditRetention != rhs._auditRetention {return false}
+    if lhs._cache != rhs._cache {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -1463,6 +1527,80 @@ nonisolated extension ProtoEscrowRow.Share: SwiftProtobuf.Message, SwiftProtobuf
     if lhs.attestedBy != rhs.attestedBy {return false}
     if lhs.checkedAt != rhs.checkedAt {return false}
     if lhs.missing != rhs.missing {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension ProtoCachePolicyRow: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".CachePolicyRow"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}max_age\0\u{3}max_messages\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularInt64Field(value: &self.maxAge) }()
+      case 2: try { try decoder.decodeSingularUInt64Field(value: &self.maxMessages) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if self.maxAge != 0 {
+      try visitor.visitSingularInt64Field(value: self.maxAge, fieldNumber: 1)
+    }
+    if self.maxMessages != 0 {
+      try visitor.visitSingularUInt64Field(value: self.maxMessages, fieldNumber: 2)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: ProtoCachePolicyRow, rhs: ProtoCachePolicyRow) -> Bool {
+    if lhs.maxAge != rhs.maxAge {return false}
+    if lhs.maxMessages != rhs.maxMessages {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension ProtoCacheRow: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".CacheRow"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}policy\0\u{3}longest_age\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularMessageField(value: &self._policy) }()
+      case 2: try { try decoder.decodeSingularInt64Field(value: &self.longestAge) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    try { if let v = self._policy {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
+    } }()
+    if self.longestAge != 0 {
+      try visitor.visitSingularInt64Field(value: self.longestAge, fieldNumber: 2)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: ProtoCacheRow, rhs: ProtoCacheRow) -> Bool {
+    if lhs._policy != rhs._policy {return false}
+    if lhs.longestAge != rhs.longestAge {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -105,7 +105,7 @@ struct PlacementOpening {
         var batches: [[String]] = []
         var room = 0
         var seen: Set<RepeatedChange> = []
-        for change in changes where seen.insert(change).inserted {
+        for change in changes where seen.insert(change).inserted || change.dependsOnOrder {
             let size = change.text.utf8.count + RepeatedChange.separator.utf8.count
             if size > room {
                 batches.append([])

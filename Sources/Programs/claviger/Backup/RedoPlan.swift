@@ -25,6 +25,10 @@ enum RedoPlan {
                 steps[place] = [.deleteResource(subscription, generation: .max)]
                 continue
             }
+            if line.action == "setCachePolicy" {
+                steps[place] = cachePolicy(in: line).map { [$0] } ?? []
+                continue
+            }
             guard let key = KeyID(hexadecimal: line.keyID) else { continue }
             let change = { (number: UInt32, kind: RepeatedChange.VersionChange) in
                 RepeatedChange.changeVersion(key, number == 0 ? nil : KeyVersionNumber(number), kind, at: line.time)
@@ -69,10 +73,22 @@ enum RedoPlan {
         case "destroyKey" where line.removedSubscription != nil:
             "a copy that has survived is only disabled: REMOVE IT AGAIN"
         case "enableKey": "--redo never enables a key"
+        case "setCachePolicy" where !line.effect.hasPrefix(CachePolicy.off.effect):
+            "--redo only lowers bounds: raise them again if they are needed"
         case "createSecret", "updateSecret": "no record has the value: write it again"
         case "deleteSecret", "configureSecret": "a redo does not repeat this: make this change again"
         default: nil
         }
+    }
+
+    private static func cachePolicy(in line: AuditLine) -> RepeatedChange? {
+        let text = String(line.effect.prefix { $0 != ";" })
+        let policy = CachePolicy(effect: text)
+        if let key = KeyID(hexadecimal: line.keyID) {
+            return policy != nil || text == CachePolicy.inheritedEffect ? .limitCaching(key, policy) : nil
+        }
+        guard line.keyName.isEmpty, let policy, let tenant = try? TenantName(line.tenant) else { return nil }
+        return .limitTenantCaching(tenant, policy)
     }
 
     /// A record has only the digest of what was put, and the end of a long one is cut off.

@@ -7,7 +7,7 @@ import ProgramSupport
 enum KeyLifecycleCommands {
     static let all: [any ParsableCommand.Type] = [
         AutoRotate.self, Usage.self, Floor.self, Deactivate.self, Compromise.self, ScheduleDestroy.self,
-        CancelDestroy.self, Destroy.self, ReceiptCommand.self,
+        CancelDestroy.self, Destroy.self, ReceiptCommand.self, KeyCacheCommand.self,
     ]
 
     /// What all changes of state take.

@@ -38,6 +38,9 @@ package struct ReceiptRow: Encodable {
     @Nullable package var destroyed: String?
     @Nullable package var goneFromStoresSince: String?
     @Nullable package var goneFromBackupsFrom: String?
+    /// Whether callers were ever allowed to cache the key's data keys.
+    package let cached: Bool
+    @Nullable package var cachesMayServeUntil: String?
     @Nullable package var destroyedBeforeRestore: String?
     @Nullable package var broughtBack: String?
     package let holders: [WipeRow]
@@ -77,6 +80,7 @@ package struct ReceiptRow: Encodable {
                 recipient: Hexadecimal.encode($0.recipient), approval: Hexadecimal.encode($0.approval).unlessEmpty)
         }
         releasable = copies.releasable
+        cached = receipt.longestCacheAgeMs != 0
         released = copies.released.unlessEmpty ?? "no"
         recordedReleases = copies.releases.map(ReleaseRow.init)
         // A node that knows no partners runs only in a federation that has none.
@@ -90,6 +94,7 @@ package struct ReceiptRow: Encodable {
         destroyed = Timestamp.text(receipt.destroyed)
         goneFromStoresSince = Timestamp.text(receipt.goneFromStoresSince)
         goneFromBackupsFrom = Timestamp.text(receipt.goneFromBackupsFrom)
+        cachesMayServeUntil = Timestamp.text(receipt.cachesServeUntil)
         destroyedBeforeRestore = Timestamp.text(receipt.destroyedBeforeRestore)
         broughtBack = Timestamp.text(receipt.broughtBack)
         imported = receipt.hasOutsideCopies ? copies.importedAt != 0 : nil
@@ -137,6 +142,10 @@ package struct ReceiptRow: Encodable {
         return "\(name), version \(version), exists: it was \(note)\nearlier receipts for it are void"
     }
 
+    private var caches: String {
+        cached ? "\ncallers' caches may serve until   \(cachesMayServeUntil ?? "open")" : ""
+    }
+
     private var ownDates: String {
         guard !partners.isEmpty else { return "" }
         return """
@@ -155,7 +164,7 @@ package struct ReceiptRow: Encodable {
             unusable since                    \(unusableSince ?? (partners.isEmpty ? "-" : "open"))
             destroyed                         \(destroyed ?? "not before \(destroyAfter ?? "-")")
             gone from every live store since  \(goneFromStoresSince ?? "open")
-            gone from every backup from       \(goneFromBackupsFrom ?? "open")\(ownDates)
+            gone from every backup from       \(goneFromBackupsFrom ?? "open")\(caches)\(ownDates)
 
             \(WipeRow.table("holder", holders))
             """ + CustodianWipeRow.section(custodians)

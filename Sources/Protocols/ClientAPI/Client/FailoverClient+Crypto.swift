@@ -31,8 +31,7 @@ extension FailoverClient {
     /// Decrypts at a holder of the ciphertext's placement, or with the copy that `key` or `placement` leads to.
     package func decrypt(
         ciphertext: [UInt8], context: [String: String] = [:], key: String = "", placement: String = "",
-        allowCompromised: Bool = false, token: [UInt8] = [],
-        timeout: TimeAmount? = nil
+        allowCompromised: Bool = false, isForCache: Bool = false, token: [UInt8] = [], timeout: TimeAmount? = nil
     ) async throws(ClientError) -> Claviger_V1_DecryptResponse {
         var request = Claviger_V1_DecryptRequest()
         request.ciphertext = Data(ciphertext)
@@ -40,6 +39,7 @@ extension FailoverClient {
         request.key = key
         request.placement = placement
         request.allowCompromised = allowCompromised
+        request.forCache = isForCache
         request.consistencyToken = Data(token)
         return try await follow(DecryptionRoute(request), timeout: timeout) {
             placement, timeout async throws(ClientError) -> Claviger_V1_DecryptResponse in

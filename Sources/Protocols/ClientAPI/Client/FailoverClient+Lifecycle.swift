@@ -14,6 +14,8 @@ package enum LifecycleMethod: String, CaseIterable, Sendable {
     case setKeyFloor = "SetKeyFloor"
     case setAutoRotation = "SetAutoRotation"
     case getAutoRotation = "GetAutoRotation"
+    case setCachePolicy = "SetCachePolicy"
+    case getCachePolicy = "GetCachePolicy"
     case describeEpochs = "DescribeEpochs"
     case requestTurnover = "RequestTurnover"
     case configureTurnover = "ConfigureTurnover"
@@ -21,7 +23,9 @@ package enum LifecycleMethod: String, CaseIterable, Sendable {
 
     package var path: String { "/claviger.v1.LifecycleService/\(rawValue)" }
 
-    var changesNothing: Bool { [.getReceipt, .getKeyUsage, .getAutoRotation, .describeEpochs].contains(self) }
+    var changesNothing: Bool {
+        [.getReceipt, .getKeyUsage, .getAutoRotation, .getCachePolicy, .describeEpochs].contains(self)
+    }
 }
 
 extension FailoverClient {
@@ -85,6 +89,22 @@ extension FailoverClient {
         request.rotation = rotation
         request.idempotencyKey = Data(Self.newIdempotencyKey())
         return try await send(.setAutoRotation, request, to: name)
+    }
+
+    /// The cache policy in force for a key, or the default of `placement/tenant`.
+    package func cachePolicy(of name: String) async throws(ClientError) -> Claviger_V1_CachePolicy {
+        try await send(.getCachePolicy, Claviger_V1_GetCachePolicyRequest.with { $0.name = name }, to: name)
+    }
+
+    /// Replaces both bounds of a key or of `placement/tenant`.
+    package func setCachePolicy(
+        _ policy: Claviger_V1_CachePolicy, of name: String
+    ) async throws(ClientError) -> Claviger_V1_CachePolicy {
+        var request = Claviger_V1_SetCachePolicyRequest()
+        request.name = name
+        request.policy = policy
+        request.idempotencyKey = Data(Self.newIdempotencyKey())
+        return try await send(.setCachePolicy, request, to: name)
     }
 
     /// Where the epochs of a placement stand.

@@ -129,12 +129,14 @@ extension FailoverClient {
 
     /// Random bytes and their ciphertext under the key.
     package func dataKey(
-        _ key: Claviger_V1_KeyReference, length: UInt32 = 0, withPlaintext: Bool = true, timeout: TimeAmount? = nil
+        _ key: Claviger_V1_KeyReference, length: UInt32 = 0, withPlaintext: Bool = true, isForCache: Bool = false,
+        timeout: TimeAmount? = nil
     ) async throws(ClientError) -> Claviger_V1_SecretResponse {
         let request = Claviger_V1_DataKeyRequest.with {
             $0.key = key
             $0.length = length
             $0.withoutPlaintext = !withPlaintext
+            $0.forCache = isForCache
         }
         return try await use(key, .generateDataKey, request, timeout)
     }

@@ -342,6 +342,9 @@ package nonisolated struct Claviger_V1_DataKeyRequest: Sendable {
 
   package var withoutPlaintext: Bool = false
 
+  /// The caller wants to cache the plaintext. The answer then has the bounds for that.
+  package var forCache: Bool = false
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -391,9 +394,21 @@ package nonisolated struct Claviger_V1_SecretResponse: Sendable {
   /// Of a pair: SubjectPublicKeyInfo in DER.
   package var publicKey: Data = Data()
 
+  /// With for_cache. Absent: the plaintext must not be cached.
+  package var cache: Claviger_V1_CacheBounds {
+    get {_cache ?? Claviger_V1_CacheBounds()}
+    set {_cache = newValue}
+  }
+  /// Returns true if `cache` has been explicitly set.
+  package var hasCache: Bool {self._cache != nil}
+  /// Clears the value of `cache`. Subsequent reads from it will return its default value.
+  package mutating func clearCache() {self._cache = nil}
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
+
+  fileprivate var _cache: Claviger_V1_CacheBounds? = nil
 }
 
 package nonisolated struct Claviger_V1_RandomRequest: Sendable {
@@ -1101,7 +1116,7 @@ nonisolated extension Claviger_V1_OAEPRequest: SwiftProtobuf.Message, SwiftProto
 
 nonisolated extension Claviger_V1_DataKeyRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".DataKeyRequest"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}key\0\u{1}length\0\u{3}without_plaintext\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}key\0\u{1}length\0\u{3}without_plaintext\0\u{3}for_cache\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1112,6 +1127,7 @@ nonisolated extension Claviger_V1_DataKeyRequest: SwiftProtobuf.Message, SwiftPr
       case 1: try { try decoder.decodeSingularMessageField(value: &self._key) }()
       case 2: try { try decoder.decodeSingularUInt32Field(value: &self.length) }()
       case 3: try { try decoder.decodeSingularBoolField(value: &self.withoutPlaintext) }()
+      case 4: try { try decoder.decodeSingularBoolField(value: &self.forCache) }()
       default: break
       }
     }
@@ -1131,6 +1147,9 @@ nonisolated extension Claviger_V1_DataKeyRequest: SwiftProtobuf.Message, SwiftPr
     if self.withoutPlaintext != false {
       try visitor.visitSingularBoolField(value: self.withoutPlaintext, fieldNumber: 3)
     }
+    if self.forCache != false {
+      try visitor.visitSingularBoolField(value: self.forCache, fieldNumber: 4)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1138,6 +1157,7 @@ nonisolated extension Claviger_V1_DataKeyRequest: SwiftProtobuf.Message, SwiftPr
     if lhs._key != rhs._key {return false}
     if lhs.length != rhs.length {return false}
     if lhs.withoutPlaintext != rhs.withoutPlaintext {return false}
+    if lhs.forCache != rhs.forCache {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -1189,7 +1209,7 @@ nonisolated extension Claviger_V1_DataKeyPairRequest: SwiftProtobuf.Message, Swi
 
 nonisolated extension Claviger_V1_SecretResponse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".SecretResponse"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}plaintext\0\u{1}ciphertext\0\u{3}key_version\0\u{3}public_key\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}plaintext\0\u{1}ciphertext\0\u{3}key_version\0\u{3}public_key\0\u{1}cache\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1201,12 +1221,17 @@ nonisolated extension Claviger_V1_SecretResponse: SwiftProtobuf.Message, SwiftPr
       case 2: try { try decoder.decodeSingularBytesField(value: &self.ciphertext) }()
       case 3: try { try decoder.decodeSingularUInt32Field(value: &self.keyVersion) }()
       case 4: try { try decoder.decodeSingularBytesField(value: &self.publicKey) }()
+      case 5: try { try decoder.decodeSingularMessageField(value: &self._cache) }()
       default: break
       }
     }
   }
 
   package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
     if !self.plaintext.isEmpty {
       try visitor.visitSingularBytesField(value: self.plaintext, fieldNumber: 1)
     }
@@ -1219,6 +1244,9 @@ nonisolated extension Claviger_V1_SecretResponse: SwiftProtobuf.Message, SwiftPr
     if !self.publicKey.isEmpty {
       try visitor.visitSingularBytesField(value: self.publicKey, fieldNumber: 4)
     }
+    try { if let v = self._cache {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 5)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1227,6 +1255,7 @@ nonisolated extension Claviger_V1_SecretResponse: SwiftProtobuf.Message, SwiftPr
     if lhs.ciphertext != rhs.ciphertext {return false}
     if lhs.keyVersion != rhs.keyVersion {return false}
     if lhs.publicKey != rhs.publicKey {return false}
+    if lhs._cache != rhs._cache {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -181,6 +181,9 @@ package nonisolated struct Claviger_V1_DecryptRequest: Sendable {
   /// Without key: the placement that has a copy of the ciphertext's key. Empty: the one that the ciphertext names.
   package var placement: String = String()
 
+  /// The plaintext is a data key that the caller wants to cache. The answer then has the bounds for that.
+  package var forCache: Bool = false
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -196,6 +199,35 @@ package nonisolated struct Claviger_V1_DecryptResponse: Sendable {
   package var key: String = String()
 
   package var keyVersion: UInt32 = 0
+
+  /// With for_cache. Absent: the plaintext must not be cached.
+  package var cache: Claviger_V1_CacheBounds {
+    get {_cache ?? Claviger_V1_CacheBounds()}
+    set {_cache = newValue}
+  }
+  /// Returns true if `cache` has been explicitly set.
+  package var hasCache: Bool {self._cache != nil}
+  /// Clears the value of `cache`. Subsequent reads from it will return its default value.
+  package mutating func clearCache() {self._cache = nil}
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _cache: Claviger_V1_CacheBounds? = nil
+}
+
+/// What the key's cache policy allows a caller to do with a data key.
+package nonisolated struct Claviger_V1_CacheBounds: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// Counts from before the request was sent.
+  package var maxAgeMs: Int64 = 0
+
+  /// How many messages the data key may seal. 0 is no bound.
+  package var maxMessages: UInt64 = 0
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -1320,7 +1352,7 @@ nonisolated extension Claviger_V1_EncryptResponse: SwiftProtobuf.Message, SwiftP
 
 nonisolated extension Claviger_V1_DecryptRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".DecryptRequest"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}ciphertext\0\u{1}context\0\u{3}consistency_token\0\u{1}key\0\u{3}allow_compromised\0\u{1}placement\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}ciphertext\0\u{1}context\0\u{3}consistency_token\0\u{1}key\0\u{3}allow_compromised\0\u{1}placement\0\u{3}for_cache\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1334,6 +1366,7 @@ nonisolated extension Claviger_V1_DecryptRequest: SwiftProtobuf.Message, SwiftPr
       case 4: try { try decoder.decodeSingularStringField(value: &self.key) }()
       case 5: try { try decoder.decodeSingularBoolField(value: &self.allowCompromised) }()
       case 6: try { try decoder.decodeSingularStringField(value: &self.placement) }()
+      case 7: try { try decoder.decodeSingularBoolField(value: &self.forCache) }()
       default: break
       }
     }
@@ -1358,6 +1391,9 @@ nonisolated extension Claviger_V1_DecryptRequest: SwiftProtobuf.Message, SwiftPr
     if !self.placement.isEmpty {
       try visitor.visitSingularStringField(value: self.placement, fieldNumber: 6)
     }
+    if self.forCache != false {
+      try visitor.visitSingularBoolField(value: self.forCache, fieldNumber: 7)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1368,6 +1404,7 @@ nonisolated extension Claviger_V1_DecryptRequest: SwiftProtobuf.Message, SwiftPr
     if lhs.key != rhs.key {return false}
     if lhs.allowCompromised != rhs.allowCompromised {return false}
     if lhs.placement != rhs.placement {return false}
+    if lhs.forCache != rhs.forCache {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -1375,7 +1412,7 @@ nonisolated extension Claviger_V1_DecryptRequest: SwiftProtobuf.Message, SwiftPr
 
 nonisolated extension Claviger_V1_DecryptResponse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".DecryptResponse"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}plaintext\0\u{1}key\0\u{3}key_version\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}plaintext\0\u{1}key\0\u{3}key_version\0\u{1}cache\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1386,12 +1423,17 @@ nonisolated extension Claviger_V1_DecryptResponse: SwiftProtobuf.Message, SwiftP
       case 1: try { try decoder.decodeSingularBytesField(value: &self.plaintext) }()
       case 2: try { try decoder.decodeSingularStringField(value: &self.key) }()
       case 3: try { try decoder.decodeSingularUInt32Field(value: &self.keyVersion) }()
+      case 4: try { try decoder.decodeSingularMessageField(value: &self._cache) }()
       default: break
       }
     }
   }
 
   package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
     if !self.plaintext.isEmpty {
       try visitor.visitSingularBytesField(value: self.plaintext, fieldNumber: 1)
     }
@@ -1401,6 +1443,9 @@ nonisolated extension Claviger_V1_DecryptResponse: SwiftProtobuf.Message, SwiftP
     if self.keyVersion != 0 {
       try visitor.visitSingularUInt32Field(value: self.keyVersion, fieldNumber: 3)
     }
+    try { if let v = self._cache {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 4)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1408,6 +1453,42 @@ nonisolated extension Claviger_V1_DecryptResponse: SwiftProtobuf.Message, SwiftP
     if lhs.plaintext != rhs.plaintext {return false}
     if lhs.key != rhs.key {return false}
     if lhs.keyVersion != rhs.keyVersion {return false}
+    if lhs._cache != rhs._cache {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Claviger_V1_CacheBounds: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".CacheBounds"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}max_age_ms\0\u{3}max_messages\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularInt64Field(value: &self.maxAgeMs) }()
+      case 2: try { try decoder.decodeSingularUInt64Field(value: &self.maxMessages) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if self.maxAgeMs != 0 {
+      try visitor.visitSingularInt64Field(value: self.maxAgeMs, fieldNumber: 1)
+    }
+    if self.maxMessages != 0 {
+      try visitor.visitSingularUInt64Field(value: self.maxMessages, fieldNumber: 2)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Claviger_V1_CacheBounds, rhs: Claviger_V1_CacheBounds) -> Bool {
+    if lhs.maxAgeMs != rhs.maxAgeMs {return false}
+    if lhs.maxMessages != rhs.maxMessages {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

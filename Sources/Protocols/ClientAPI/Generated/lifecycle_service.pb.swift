@@ -223,6 +223,18 @@ package nonisolated struct Claviger_V1_Receipt: @unchecked Sendable {
     set {_uniqueStorage()._goneFromOwnBackupsFrom = newValue}
   }
 
+  /// The longest age for which callers were ever allowed to cache the key's data keys. 0 if they never were.
+  package var longestCacheAgeMs: Int64 {
+    get {_storage._longestCacheAgeMs}
+    set {_uniqueStorage()._longestCacheAgeMs = newValue}
+  }
+
+  /// unusable_since, plus the placement's longest maxStaleness, plus that age. 0 while unusable_since is open.
+  package var cachesServeUntil: Int64 {
+    get {_storage._cachesServeUntil}
+    set {_uniqueStorage()._cachesServeUntil = newValue}
+  }
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   /// Who was given a share that opens a backup with the version.
@@ -532,6 +544,77 @@ package nonisolated struct Claviger_V1_SetAutoRotationRequest: Sendable {
 }
 
 package nonisolated struct Claviger_V1_GetAutoRotationRequest: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var name: String = String()
+
+  package var consistencyToken: Data = Data()
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+}
+
+/// How callers may cache the data keys of a key.
+package nonisolated struct Claviger_V1_CachePolicy: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// 1,000 to 86,400,000. 0: no caching.
+  package var maxAgeMs: Int64 = 0
+
+  /// How many messages one data key may seal. 0 is no bound.
+  package var maxMessages: UInt64 = 0
+
+  /// The key has no policy of its own: its tenant's default holds.
+  package var inherited: Bool = false
+
+  /// In answers: the longest age that was ever allowed. Receipts count with it.
+  package var longestAgeMs: Int64 = 0
+
+  /// In answers: the partner whose key sets the policy, if this key is a copy.
+  package var copyFrom: String = String()
+
+  /// In the answer to a write.
+  package var consistencyToken: Data = Data()
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+}
+
+package nonisolated struct Claviger_V1_SetCachePolicyRequest: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// A key, or placement/tenant for the default of the tenant's AES keys.
+  package var name: String = String()
+
+  package var policy: Claviger_V1_CachePolicy {
+    get {_policy ?? Claviger_V1_CachePolicy()}
+    set {_policy = newValue}
+  }
+  /// Returns true if `policy` has been explicitly set.
+  package var hasPolicy: Bool {self._policy != nil}
+  /// Clears the value of `policy`. Subsequent reads from it will return its default value.
+  package mutating func clearPolicy() {self._policy = nil}
+
+  package var idempotencyKey: Data = Data()
+
+  package var consistencyToken: Data = Data()
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _policy: Claviger_V1_CachePolicy? = nil
+}
+
+package nonisolated struct Claviger_V1_GetCachePolicyRequest: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
@@ -864,7 +947,7 @@ nonisolated extension Claviger_V1_WipeConfirmation: SwiftProtobuf.Message, Swift
 
 nonisolated extension Claviger_V1_Receipt: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".Receipt"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{3}key_id\0\u{1}version\0\u{3}unusable_since\0\u{3}destroy_after\0\u{1}destroyed\0\u{3}gone_from_stores_since\0\u{3}gone_from_backups_from\0\u{1}holders\0\u{1}custodians\0\u{3}destroyed_before_restore\0\u{3}brought_back\0\u{3}outside_copies\0\u{1}partners\0\u{3}unusable_here_since\0\u{3}gone_from_own_stores_since\0\u{3}gone_from_own_backups_from\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{3}key_id\0\u{1}version\0\u{3}unusable_since\0\u{3}destroy_after\0\u{1}destroyed\0\u{3}gone_from_stores_since\0\u{3}gone_from_backups_from\0\u{1}holders\0\u{1}custodians\0\u{3}destroyed_before_restore\0\u{3}brought_back\0\u{3}outside_copies\0\u{1}partners\0\u{3}unusable_here_since\0\u{3}gone_from_own_stores_since\0\u{3}gone_from_own_backups_from\0\u{3}longest_cache_age_ms\0\u{3}caches_serve_until\0")
 
   fileprivate class _StorageClass {
     var _name: String = String()
@@ -884,6 +967,8 @@ nonisolated extension Claviger_V1_Receipt: SwiftProtobuf.Message, SwiftProtobuf.
     var _unusableHereSince: Int64 = 0
     var _goneFromOwnStoresSince: Int64 = 0
     var _goneFromOwnBackupsFrom: Int64 = 0
+    var _longestCacheAgeMs: Int64 = 0
+    var _cachesServeUntil: Int64 = 0
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -911,6 +996,8 @@ nonisolated extension Claviger_V1_Receipt: SwiftProtobuf.Message, SwiftProtobuf.
       _unusableHereSince = source._unusableHereSince
       _goneFromOwnStoresSince = source._goneFromOwnStoresSince
       _goneFromOwnBackupsFrom = source._goneFromOwnBackupsFrom
+      _longestCacheAgeMs = source._longestCacheAgeMs
+      _cachesServeUntil = source._cachesServeUntil
     }
   }
 
@@ -946,6 +1033,8 @@ nonisolated extension Claviger_V1_Receipt: SwiftProtobuf.Message, SwiftProtobuf.
         case 15: try { try decoder.decodeSingularInt64Field(value: &_storage._unusableHereSince) }()
         case 16: try { try decoder.decodeSingularInt64Field(value: &_storage._goneFromOwnStoresSince) }()
         case 17: try { try decoder.decodeSingularInt64Field(value: &_storage._goneFromOwnBackupsFrom) }()
+        case 18: try { try decoder.decodeSingularInt64Field(value: &_storage._longestCacheAgeMs) }()
+        case 19: try { try decoder.decodeSingularInt64Field(value: &_storage._cachesServeUntil) }()
         default: break
         }
       }
@@ -1009,6 +1098,12 @@ nonisolated extension Claviger_V1_Receipt: SwiftProtobuf.Message, SwiftProtobuf.
       if _storage._goneFromOwnBackupsFrom != 0 {
         try visitor.visitSingularInt64Field(value: _storage._goneFromOwnBackupsFrom, fieldNumber: 17)
       }
+      if _storage._longestCacheAgeMs != 0 {
+        try visitor.visitSingularInt64Field(value: _storage._longestCacheAgeMs, fieldNumber: 18)
+      }
+      if _storage._cachesServeUntil != 0 {
+        try visitor.visitSingularInt64Field(value: _storage._cachesServeUntil, fieldNumber: 19)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -1035,6 +1130,8 @@ nonisolated extension Claviger_V1_Receipt: SwiftProtobuf.Message, SwiftProtobuf.
         if _storage._unusableHereSince != rhs_storage._unusableHereSince {return false}
         if _storage._goneFromOwnStoresSince != rhs_storage._goneFromOwnStoresSince {return false}
         if _storage._goneFromOwnBackupsFrom != rhs_storage._goneFromOwnBackupsFrom {return false}
+        if _storage._longestCacheAgeMs != rhs_storage._longestCacheAgeMs {return false}
+        if _storage._cachesServeUntil != rhs_storage._cachesServeUntil {return false}
         return true
       }
       if !storagesAreEqual {return false}
@@ -1690,6 +1787,145 @@ nonisolated extension Claviger_V1_GetAutoRotationRequest: SwiftProtobuf.Message,
   }
 
   package static func ==(lhs: Claviger_V1_GetAutoRotationRequest, rhs: Claviger_V1_GetAutoRotationRequest) -> Bool {
+    if lhs.name != rhs.name {return false}
+    if lhs.consistencyToken != rhs.consistencyToken {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Claviger_V1_CachePolicy: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".CachePolicy"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}max_age_ms\0\u{3}max_messages\0\u{1}inherited\0\u{3}longest_age_ms\0\u{3}copy_from\0\u{3}consistency_token\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularInt64Field(value: &self.maxAgeMs) }()
+      case 2: try { try decoder.decodeSingularUInt64Field(value: &self.maxMessages) }()
+      case 3: try { try decoder.decodeSingularBoolField(value: &self.inherited) }()
+      case 4: try { try decoder.decodeSingularInt64Field(value: &self.longestAgeMs) }()
+      case 5: try { try decoder.decodeSingularStringField(value: &self.copyFrom) }()
+      case 6: try { try decoder.decodeSingularBytesField(value: &self.consistencyToken) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if self.maxAgeMs != 0 {
+      try visitor.visitSingularInt64Field(value: self.maxAgeMs, fieldNumber: 1)
+    }
+    if self.maxMessages != 0 {
+      try visitor.visitSingularUInt64Field(value: self.maxMessages, fieldNumber: 2)
+    }
+    if self.inherited != false {
+      try visitor.visitSingularBoolField(value: self.inherited, fieldNumber: 3)
+    }
+    if self.longestAgeMs != 0 {
+      try visitor.visitSingularInt64Field(value: self.longestAgeMs, fieldNumber: 4)
+    }
+    if !self.copyFrom.isEmpty {
+      try visitor.visitSingularStringField(value: self.copyFrom, fieldNumber: 5)
+    }
+    if !self.consistencyToken.isEmpty {
+      try visitor.visitSingularBytesField(value: self.consistencyToken, fieldNumber: 6)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Claviger_V1_CachePolicy, rhs: Claviger_V1_CachePolicy) -> Bool {
+    if lhs.maxAgeMs != rhs.maxAgeMs {return false}
+    if lhs.maxMessages != rhs.maxMessages {return false}
+    if lhs.inherited != rhs.inherited {return false}
+    if lhs.longestAgeMs != rhs.longestAgeMs {return false}
+    if lhs.copyFrom != rhs.copyFrom {return false}
+    if lhs.consistencyToken != rhs.consistencyToken {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Claviger_V1_SetCachePolicyRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".SetCachePolicyRequest"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}policy\0\u{3}idempotency_key\0\u{3}consistency_token\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.name) }()
+      case 2: try { try decoder.decodeSingularMessageField(value: &self._policy) }()
+      case 3: try { try decoder.decodeSingularBytesField(value: &self.idempotencyKey) }()
+      case 4: try { try decoder.decodeSingularBytesField(value: &self.consistencyToken) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if !self.name.isEmpty {
+      try visitor.visitSingularStringField(value: self.name, fieldNumber: 1)
+    }
+    try { if let v = self._policy {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
+    } }()
+    if !self.idempotencyKey.isEmpty {
+      try visitor.visitSingularBytesField(value: self.idempotencyKey, fieldNumber: 3)
+    }
+    if !self.consistencyToken.isEmpty {
+      try visitor.visitSingularBytesField(value: self.consistencyToken, fieldNumber: 4)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Claviger_V1_SetCachePolicyRequest, rhs: Claviger_V1_SetCachePolicyRequest) -> Bool {
+    if lhs.name != rhs.name {return false}
+    if lhs._policy != rhs._policy {return false}
+    if lhs.idempotencyKey != rhs.idempotencyKey {return false}
+    if lhs.consistencyToken != rhs.consistencyToken {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Claviger_V1_GetCachePolicyRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".GetCachePolicyRequest"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{3}consistency_token\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.name) }()
+      case 2: try { try decoder.decodeSingularBytesField(value: &self.consistencyToken) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.name.isEmpty {
+      try visitor.visitSingularStringField(value: self.name, fieldNumber: 1)
+    }
+    if !self.consistencyToken.isEmpty {
+      try visitor.visitSingularBytesField(value: self.consistencyToken, fieldNumber: 2)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Claviger_V1_GetCachePolicyRequest, rhs: Claviger_V1_GetCachePolicyRequest) -> Bool {
     if lhs.name != rhs.name {return false}
     if lhs.consistencyToken != rhs.consistencyToken {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}

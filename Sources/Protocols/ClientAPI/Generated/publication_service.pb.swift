@@ -723,11 +723,22 @@ package nonisolated struct Claviger_V1_PullResponse: Sendable {
     /// By number, from 1. Empty after a revocation.
     package var versions: [Claviger_V1_PullResponse.Version] = []
 
+    /// The key's own cache policy. Absent: no caching.
+    package var cache: Claviger_V1_CacheBounds {
+      get {_cache ?? Claviger_V1_CacheBounds()}
+      set {_cache = newValue}
+    }
+    /// Returns true if `cache` has been explicitly set.
+    package var hasCache: Bool {self._cache != nil}
+    /// Clears the value of `cache`. Subsequent reads from it will return its default value.
+    package mutating func clearCache() {self._cache = nil}
+
     package var unknownFields = SwiftProtobuf.UnknownStorage()
 
     package init() {}
 
     fileprivate var _revision: Claviger_V1_PullRevision? = nil
+    fileprivate var _cache: Claviger_V1_CacheBounds? = nil
   }
 
   package nonisolated struct Material: Sendable {
@@ -1979,7 +1990,7 @@ nonisolated extension Claviger_V1_PullResponse.Version: SwiftProtobuf.Message, S
 
 nonisolated extension Claviger_V1_PullResponse.PublishedKey: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = Claviger_V1_PullResponse.protoMessageName + ".PublishedKey"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}algorithm\0\u{1}purpose\0\u{1}actions\0\u{3}lease_ms\0\u{1}revision\0\u{1}enabled\0\u{3}primary_version\0\u{1}floor\0\u{1}versions\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}algorithm\0\u{1}purpose\0\u{1}actions\0\u{3}lease_ms\0\u{1}revision\0\u{1}enabled\0\u{3}primary_version\0\u{1}floor\0\u{1}versions\0\u{1}cache\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1997,6 +2008,7 @@ nonisolated extension Claviger_V1_PullResponse.PublishedKey: SwiftProtobuf.Messa
       case 8: try { try decoder.decodeSingularUInt32Field(value: &self.primaryVersion) }()
       case 9: try { try decoder.decodeSingularUInt32Field(value: &self.floor) }()
       case 10: try { try decoder.decodeRepeatedMessageField(value: &self.versions) }()
+      case 11: try { try decoder.decodeSingularMessageField(value: &self._cache) }()
       default: break
       }
     }
@@ -2037,6 +2049,9 @@ nonisolated extension Claviger_V1_PullResponse.PublishedKey: SwiftProtobuf.Messa
     if !self.versions.isEmpty {
       try visitor.visitRepeatedMessageField(value: self.versions, fieldNumber: 10)
     }
+    try { if let v = self._cache {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 11)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -2051,6 +2066,7 @@ nonisolated extension Claviger_V1_PullResponse.PublishedKey: SwiftProtobuf.Messa
     if lhs.primaryVersion != rhs.primaryVersion {return false}
     if lhs.floor != rhs.floor {return false}
     if lhs.versions != rhs.versions {return false}
+    if lhs._cache != rhs._cache {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -265,9 +265,10 @@ extension Claviger_V1_DecryptRequest: CryptoItem {
     fileprivate func run(by service: CryptoService, in call: RequestContext, on lane: CryptoLane) -> AuditedResult<
         Reply
     > {
-        let asked = DecryptRequest(
+        var asked = DecryptRequest(
             ciphertext: Array(ciphertext), context: context.pairs, allowsCompromised: allowCompromised,
             expectedKey: key, placement: placement)
+        asked.isForCache = forCache
         return service.decrypt(asked, in: call, on: lane)
     }
 }

@@ -40,6 +40,11 @@ package struct LifecycleHandler: NativeHandler {
             let request: Claviger_V1_GetAutoRotationRequest = try decode(call)
             let found = try await service.rotation(of: request.name, in: call.context(token: request.consistencyToken))
             return Claviger_V1_AutoRotation(found.policy, isInherited: found.isInherited)
+        case .setCachePolicy: return try await setCaching(call)
+        case .getCachePolicy:
+            let request: Claviger_V1_GetCachePolicyRequest = try decode(call)
+            return try await service.caching(of: request.name, in: call.context(token: request.consistencyToken))
+                .message
         case .describeEpochs:
             let request: Claviger_V1_DescribeEpochsRequest = try decode(call)
             return try await turnover.turnoverStatus(of: request.placement, in: context).message
@@ -127,6 +132,8 @@ package struct LifecycleHandler: NativeHandler {
         reply.unusableHereSince = receipt.destruction.unusableSince
         reply.goneFromOwnStoresSince = receipt.goneFromOwnStores ?? 0
         reply.goneFromOwnBackupsFrom = receipt.goneFromOwnBackups ?? 0
+        reply.longestCacheAgeMs = found.caches?.longestAge ?? 0
+        reply.cachesServeUntil = found.cachesServeUntil ?? 0
         return reply
     }
 
@@ -155,6 +162,22 @@ package struct LifecycleHandler: NativeHandler {
             wanted.inherited ? nil : policy, of: request.name, idempotencyKey: Array(request.idempotencyKey),
             in: call.context(token: request.consistencyToken))
         var reply = Claviger_V1_AutoRotation(written.value, isInherited: wanted.inherited)
+        reply.consistencyToken = .init(written.token.encoded)
+        return reply
+    }
+
+    private func setCaching(_ call: UnaryCall) async throws(KMSError) -> Claviger_V1_CachePolicy {
+        let request: Claviger_V1_SetCachePolicyRequest = try decode(call)
+        let wanted = request.policy
+        let policy = CachePolicy(maxAge: wanted.maxAgeMs, maxMessages: wanted.maxMessages)
+        guard !wanted.inherited || policy == .off else {
+            throw KMSError(.invalidRequest, "a key that inherits its cache policy cannot also have its own bounds")
+        }
+        guard policy.isWellFormed else { throw KMSError(Refusal(.cacheAgeOutOfRange)) }
+        let written = try await service.setCaching(
+            wanted.inherited ? nil : policy, of: request.name, idempotencyKey: Array(request.idempotencyKey),
+            in: call.context(token: request.consistencyToken))
+        var reply = written.value.message
         reply.consistencyToken = .init(written.token.encoded)
         return reply
     }

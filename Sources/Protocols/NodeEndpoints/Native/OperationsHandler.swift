@@ -152,7 +152,7 @@ package struct OperationsHandler: NativeHandler {
     private func dataKey(_ request: Claviger_V1_DataKeyRequest, _ use: Use) async throws(KMSError) -> any Message {
         try await service.dataKey(
             length: request.length == 0 ? 32 : Int(request.length), withPlaintext: !request.withoutPlaintext,
-            key: use.key, in: use.context
+            isForCache: request.forCache, key: use.key, in: use.context
         ).message
     }
 
@@ -277,6 +277,7 @@ extension GeneratedSecret {
             $0.plaintext = .init(plaintext)
             $0.ciphertext = .init(ciphertext)
             $0.publicKey = .init(publicKey)
+            if !cache.isOff { $0.cache = cache.bounds }
             $0.keyVersion = version
         }
     }

@@ -54,6 +54,7 @@ private enum RecordedMethod {
         "ScheduleDestruction": .scheduleDestruction, "CancelDestruction": .cancelDestruction, "DestroyKey": .destroyKey,
         "GetReceipt": .describeKey, "GetKeyUsage": .getKeyUsage, "SetKeyFloor": .setKeyFloor,
         "SetAutoRotation": .setRotation, "GetAutoRotation": .describeKey, "DescribeEpochs": .describeEpochs,
+        "SetCachePolicy": .setCachePolicy, "GetCachePolicy": .describeKey,
         "RequestTurnover": .manageEpochs, "ConfigureTurnover": .manageEpochs, "AttestWipe": .manageEpochs,
         "SetApprovers": .setApprovers, "AdoptRule": .setApprovers, "ListApprovals": .listApprovals, "Vote": .approve,
         "CreateGrant": .createGrant, "ListGrants": .listGrants, "RevokeGrant": .revokeGrant, "SetLimit": .setLimit,

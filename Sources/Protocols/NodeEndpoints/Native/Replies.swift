@@ -44,6 +44,11 @@ extension DecryptReply: ProtobufWritable {
         writer.bytes(1, plaintext)
         writer.text(2, key)
         writer.unsigned(3, UInt64(version))
+        guard !cache.isOff else { return }
+        writer.message(4) {
+            $0.signed(1, cache.maxAge)
+            $0.unsigned(2, cache.maxMessages)
+        }
     }
 }
 

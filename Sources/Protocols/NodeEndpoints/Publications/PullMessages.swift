@@ -148,6 +148,7 @@ extension PublishedKey {
         isEnabled = message.enabled
         primary = KeyVersionNumber(message.primaryVersion)
         floor = KeyVersionNumber(message.floor)
+        caching = CachePolicy(maxAge: message.cache.maxAgeMs, maxMessages: message.cache.maxMessages)
         versions = try message.versions.map(Version.init)
     }
 
@@ -162,6 +163,7 @@ extension PublishedKey {
         message.enabled = isEnabled
         message.primaryVersion = primary.rawValue
         message.floor = floor.rawValue
+        if caching != .off { message.cache = caching.bounds }
         message.versions = versions.map(\.message)
         return message
     }

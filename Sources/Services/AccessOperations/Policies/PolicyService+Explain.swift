@@ -122,7 +122,7 @@ extension PolicyService {
         if action.scope == .tenant, target.tenant == nil {
             throw KMSError(.invalidRequest, "\(action.rawValue) is about a tenant: name it as placement/tenant")
         }
-        if action == .describeKey || action == .setRotation, target.tenant == nil {
+        if action == .describeKey || action == .setRotation || action == .setCachePolicy, target.tenant == nil {
             throw KMSError(.invalidRequest, "\(action.rawValue) is about a key or a tenant: name one")
         }
     }

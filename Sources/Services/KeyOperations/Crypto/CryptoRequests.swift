@@ -32,6 +32,8 @@ package struct DecryptRequest: Sendable {
     package var expectedKey: String
     /// Without `expectedKey`: the placement that has a copy of the ciphertext's key, or empty.
     package var placement: String
+    /// Whether the plaintext is a data key that the caller wants to cache.
+    package var isForCache = false
 
     package init(
         ciphertext: [UInt8], context: [(key: String, value: String)], allowsCompromised: Bool = false,
@@ -50,6 +52,8 @@ package struct DecryptReply: Sendable {
     package var plaintext: [UInt8]
     package var key: String
     package var version: UInt32
+    /// What a caller who has asked may do with the plaintext.
+    package var cache = CachePolicy.off
 }
 
 /// The key that a call uses, as in crypto_service.proto.
@@ -101,6 +105,8 @@ package struct GeneratedSecret: Sendable {
     package var version: UInt32
     /// The public half of a key pair, which is empty for a symmetric key.
     package var publicKey: [UInt8] = []
+    /// What a caller who has asked may do with the plaintext of a data key.
+    package var cache = CachePolicy.off
 }
 
 extension RawRepresentable<String> where Self: CaseIterable {

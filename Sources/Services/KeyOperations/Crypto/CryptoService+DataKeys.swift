@@ -6,10 +6,10 @@ package import ServiceCore
 
 /// Data keys, random bytes and ReEncrypt.
 extension CryptoService {
-    /// Random bytes and their ciphertext.
-    package func dataKey(length: Int, withPlaintext: Bool, key: KeyReference, in context: RequestContext)
-        async throws(KMSError) -> GeneratedSecret
-    {
+    /// Random bytes and their ciphertext. With `isForCache`, the answer says how the caller may cache the bytes.
+    package func dataKey(
+        length: Int, withPlaintext: Bool, isForCache: Bool = false, key: KeyReference, in context: RequestContext
+    ) async throws(KMSError) -> GeneratedSecret {
         let action: Action = withPlaintext ? .generateDataKey : .generateDataKeyWithoutPlaintext
         return try await uses.serve(action, of: key, in: context) { admitted, call in
             guard (1...1024).contains(length) else {
@@ -17,7 +17,9 @@ extension CryptoService {
             }
             let version = try uses.unwrap(key.version, of: admitted, to: .protect, call: &call)
             let secret = SharedSecret(try SystemRandom().secret(length))
-            return try seal(secret, revealing: withPlaintext, with: version, of: admitted, call: &call)
+            var made = try seal(secret, revealing: withPlaintext, with: version, of: admitted, call: &call)
+            if isForCache, withPlaintext { made.cache = uses.allowCaching(under: version, of: admitted, call: &call) }
+            return made
         }
     }
 

@@ -102,7 +102,8 @@ package struct CryptoService: Sendable {
         }
         call.record.bytesOut = UInt64(plaintext.count)
         uses.noteUse(of: version, in: admitted.key, bytes: plaintext.count, call: &call)
-        return DecryptReply(plaintext: plaintext, key: name, version: number)
+        let cache = request.isForCache ? uses.allowCaching(under: version, of: admitted, call: &call) : .off
+        return DecryptReply(plaintext: plaintext, key: name, version: number, cache: cache)
     }
 
     /// The key and the version that a ciphertext names.

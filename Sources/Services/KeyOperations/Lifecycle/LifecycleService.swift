@@ -178,11 +178,16 @@ package struct LifecycleService: Sendable {
         }
         var receipt = VersionReceipt(of: version, in: key, progress: progress, lifecycle: runtime.view.lifecycle)
         receipt.releases = await core.releases(of: key, at: runtime, in: context)
+        if version.destruction != nil, let rule = runtime.view.placement?.placement {
+            receipt.caches = CacheExposure(
+                of: key, tenant: runtime.view.tenant(key.tenant), placement: rule,
+                settings: runtime.view.lifecycle.settings)
+        }
         return receipt
     }
 
     /// Admits a call about a tenant. Returns nil, and checks nothing, unless the text is `placement/tenant`.
-    private func admitToTenant(
+    func admitToTenant(
         _ text: String, call: inout Call
     ) async throws(KMSError) -> (runtime: PlacementRuntime, tenant: TenantName)? {
         let parts = text.split(separator: "/", omittingEmptySubsequences: false).map(String.init)
@@ -243,7 +248,7 @@ package struct LifecycleService: Sendable {
         overrides.isEmpty ? "" : "; overrides clusters \(NoteText.list(overrides))"
     }
 
-    private func write(
+    func write(
         _ command: LifecycleCommand, overriding clusters: [String] = [], expected: UInt64 = 0, idempotencyKey: [UInt8],
         call: inout Call
     ) async throws(KMSError) -> Written<Key> {

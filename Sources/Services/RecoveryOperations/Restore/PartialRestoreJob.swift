@@ -83,7 +83,10 @@ actor PartialRestoreJob {
         for (key, grants) in whole.dropFirst(reports.keys.count) {
             let later = changes[key.id] ?? []
             var changed = key
-            for change in later { changed.redo(change, now: core.wallClock()) }
+            changed.keepCacheHistory(of: read.tenant, changes: changes[nil] ?? [])
+            for change in later {
+                changed.redo(change, tenant: runtime.view.tenant(key.tenant), now: core.wallClock())
+            }
             let kept = grants.filter { grant in !later.contains { $0.revokes(grant) } }
             let report = try await restore(changed, grants: kept, from: source, under: read.tenant, in: context)
             reports.keys.append(report)
@@ -110,6 +113,7 @@ actor PartialRestoreJob {
             switch item {
             case .tenant(let part) where part.name == scope.tenant:
                 read.tenant = Tenant(name: part.name, keys: (read.tenant?.keys ?? []) + part.keys)
+                read.tenant?.caching = part.caching
             case .key(let part) where part.id == read.key?.id: read.key?.versions += part.versions
             case .key(let part):
                 if let key = read.key { whole.append((key, read.grants)) }

@@ -69,8 +69,8 @@ extension NodeCore {
 
     /// Empty unless the feature level is too low for a policy with this action.
     private static func upgradeAdvice(for action: Action, at runtime: PlacementRuntime?) -> String {
-        let sharesKeys = action == .publishKey || action == .subscribeKey
-        guard action.scope == .secret || action.scope == .tenant || sharesKeys, let runtime,
+        let isNewOnKeys = action == .publishKey || action == .subscribeKey || action == .setCachePolicy
+        guard action.scope == .secret || action.scope == .tenant || isNewOnKeys, let runtime,
             runtime.view.featureLevel < action.featureLevel
         else { return "" }
         return "no policy can allow that yet, so finish the upgrade first: when every node runs the new program, run "

@@ -170,7 +170,7 @@ import Testing
         #expect(
             Action.decidedByPolicies.filter { groups($0).isEmpty } == [
                 .exportKey, .manageMounts, .createSecretId, .scheduleSecret, .manageSecretRules, .releaseKey,
-                .publishKey, .subscribeKey, .createLease, .listLeases, .revokeLease, .serveDatabase,
+                .publishKey, .subscribeKey, .createLease, .listLeases, .revokeLease, .serveDatabase, .setCachePolicy,
             ])
         #expect(groups(.destroyKey) == [.destroy] && groups(.scheduleDestruction) == [.destroy])
     }

@@ -417,5 +417,7 @@ enum PinnedRefusals {
         2574 wipeStillReported(key) alreadyExists
         2575 tooManySubscriptions(count) quotaExceeded
         2576 subscribedToOtherKey(key,key,name) alreadyExists
+        2640 cacheAgeOutOfRange() invalidRequest
+        2641 keyNotCacheable(key) invalidKeyState
         """
 }

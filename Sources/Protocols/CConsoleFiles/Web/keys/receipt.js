@@ -69,6 +69,7 @@ function describe(receipt) {
     ],
     ["Gone from every live store since", dateOrOpen(receipt.goneFromStoresSince)],
     ["Gone from every backup from", dateOrOpen(receipt.goneFromBackupsFrom)],
+    ["Callers' caches may serve until", receipt.cached && dateOrOpen(receipt.cachesMayServeUntil)],
     ["Imported", importedAt ? moment(importedAt) : imported === null ? mark("unknown", "Not known") : "No"],
     ["Exported", sentence(receipt.exportSummary).replace(/^no\.$/, "No")],
     ["Given to partners", receipt.published !== "no" && sentence(receipt.publicationSummary)],

@@ -115,6 +115,8 @@
  * @property {Time} destroyed
  * @property {Time} goneFromStoresSince
  * @property {Time} goneFromBackupsFrom
+ * @property {boolean} cached
+ * @property {Time} cachesMayServeUntil
  * @property {Time} destroyedBeforeRestore
  * @property {Time} broughtBack
  * @property {(Wipe & {node: string, incarnation: number, region: string})[]} holders

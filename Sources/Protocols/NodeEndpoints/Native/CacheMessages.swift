@@ -1,0 +1,24 @@
+import ClientAPI
+import KeyModel
+import KeyOperations
+
+extension CachePolicy {
+    var bounds: Claviger_V1_CacheBounds {
+        var message = Claviger_V1_CacheBounds()
+        message.maxAgeMs = maxAge
+        message.maxMessages = maxMessages
+        return message
+    }
+}
+
+extension CacheStatus {
+    var message: Claviger_V1_CachePolicy {
+        var message = Claviger_V1_CachePolicy()
+        message.maxAgeMs = policy.maxAge
+        message.maxMessages = policy.maxMessages
+        message.inherited = isInherited
+        message.longestAgeMs = longestAge
+        message.copyFrom = partner ?? ""
+        return message
+    }
+}
