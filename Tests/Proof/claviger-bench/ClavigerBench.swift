@@ -12,8 +12,7 @@ struct ClavigerBench: AsyncParsableCommand {
         subcommands: [
             CryptoCommand.self, WritesCommand.self, FailoverCommand.self, KillLoopCommand.self, HostileCommand.self,
             FairnessCommand.self, BalanceCommand.self, TurnoverCommand.self, RestoreCommand.self, IdleCommand.self,
-            KeysCommand.self,
-            CoresCommand.self, SecretsCommand.self, KMIPCommand.self,
+            KeysCommand.self, GrowthCommand.self, CoresCommand.self, SecretsCommand.self, KMIPCommand.self,
         ])
 
     static func main() async { await Program(cleanUp: Cleanup.run).run(Self.self) }
