@@ -28,6 +28,14 @@ package struct MembershipProposal: Hashable, Sendable {
     }
 }
 
+/// Reads a whole table into what a state machine keeps in memory, on another thread than the shard's.
+package protocol TableLoader: AnyObject, Sendable {
+    /// Changes nothing that the state machine or its readers see.
+    func read(_ table: any TableReader, at position: LogPosition)
+    /// Frees what it holds: the rows that it has read, or those that the state machine has given up for them.
+    func release()
+}
+
 /// A deterministic function of a group's log. Same entries, same rows, on every replica and in every release.
 ///
 /// It has no state of its own: all state is rows, so that snapshot, restart, replay and digest are written once, below.
@@ -43,10 +51,18 @@ package protocol ReplicatedStateMachine: AnyObject {
     func didCommit(_ changes: TableChanges, at position: LogPosition)
     /// The whole table was replaced: at start, or by a snapshot.
     func didLoad(_ table: any TableReader, at position: LogPosition)
+    /// Nil if the table is always small enough for the shard's thread to read.
+    func makeLoader() -> (any TableLoader)?
+    /// As `didLoad`, in a time that does not grow with the table, because a loader of this machine has read it.
+    func didLoad(_ table: any TableReader, at position: LogPosition, readBy loader: any TableLoader)
     /// The last entry that the log may drop; nil for any that is applied.
     var compactionLimit: LogIndex? { get }
 }
 
 extension ReplicatedStateMachine {
     package var compactionLimit: LogIndex? { nil }
+    package func makeLoader() -> (any TableLoader)? { nil }
+    package func didLoad(_ table: any TableReader, at position: LogPosition, readBy loader: any TableLoader) {
+        didLoad(table, at: position)
+    }
 }

@@ -68,6 +68,13 @@ package struct GroupApply: Sendable {
     }
 }
 
+/// Takes the bytes of deleted rows out of a store's files. That lasts seconds for a large group, so it runs on any
+/// thread, while the store is used. A crash at any point loses nothing, and the next start repeats what is left.
+package protocol StoreSweep: Sendable {
+    /// Does nothing once the store is closed. A write that fails ends the process, as every write of the store does.
+    func run() throws(StorageError)
+}
+
 /// Everything a node keeps on disk for consensus: logs, hard states, tables, snapshots of all its groups.
 ///
 /// Each handle is confined to one thread. A failed sync is not an error to handle: the store ends the process with a
@@ -89,10 +96,14 @@ package protocol NodeStore: AnyObject {
     /// Synced.
     func createGroup(_ group: GroupID, membership: Membership, at position: LogPosition, label: [UInt8])
         throws(StorageError)
-    /// Removes every trace of the group but a tombstone; a later `createGroup` of the same id throws. Synced.
+    /// Removes every trace of the group but a tombstone; a later `createGroup` of the same id throws. Synced. Its
+    /// bytes stay in the files until a sweep.
     func removeGroup(_ group: GroupID) throws(StorageError)
-    /// Whether the bytes of removed groups have left the files. That takes a rewrite, which may wait for room.
+    /// Whether the bytes of removed groups have left the files. That takes a sweep, which may wait for room.
     var isSwept: Bool { get }
+    /// The sweep of removed groups and of what snapshot transfers have left. Nil while one runs, or none could do
+    /// anything. To be asked about once a second.
+    func nextSweep() -> (any StoreSweep)?
     /// Whether the rows that were there at the start are all known to match their digests.
     var areRowsChecked: Bool { get }
     /// Removes a group's tombstone, if there is one, so that the group can be made again. Synced.
@@ -122,6 +133,8 @@ package protocol NodeStore: AnyObject {
     func snapshot(of group: GroupID) throws(StorageError) -> any SnapshotSource
     /// Takes the chunks of a snapshot that is to be installed by a later `append`. Resumes where an earlier try ended.
     func stage(_ descriptor: SnapshotDescriptor, for group: GroupID) throws(StorageError) -> any SnapshotStaging
+    /// The snapshot of which something is staged for the group, perhaps by an earlier process.
+    func staged(for group: GroupID) throws(StorageError) -> SnapshotDescriptor?
     /// Drops what was staged for the group and not installed.
     func discardStaged(_ group: GroupID) throws(StorageError)
 
@@ -135,8 +148,8 @@ package protocol NodeStore: AnyObject {
     func takeSyncTime() -> UInt64?
     /// A further handle on the same store, for another thread; nil where the store cannot be shared. A group belongs to
     /// the handle that makes it or first names it, and is used through no other. Identity, facts, `groups`, `isSwept`,
-    /// the mark and merging work through any; `takeSyncTime` tells of the handle's own writes. Further handles are
-    /// closed before the original.
+    /// sweeps, the mark and merging work through any; `takeSyncTime` tells of the handle's own writes. Further handles
+    /// are closed before the original.
     func makeHandle() -> (any NodeStore)?
     /// Flushes and closes; the store must not be used afterwards.
     func close()
@@ -145,6 +158,14 @@ package protocol NodeStore: AnyObject {
 extension NodeStore {
     /// A store that checks nothing later has checked all when it opens.
     package var areRowsChecked: Bool { true }
+
+    /// A store without files has none to sweep.
+    package func nextSweep() -> (any StoreSweep)? { nil }
+    /// Sweeps on the caller's thread, as far as the room on the disk and open snapshots allow.
+    package func sweepNow() throws(StorageError) {
+        updateCompaction()
+        try nextSweep()?.run()
+    }
 
     /// A store without a mark has nothing to renew.
     package func refreshMark() throws(StorageError) {}

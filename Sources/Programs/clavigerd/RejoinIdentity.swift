@@ -71,6 +71,7 @@ struct RejoinIdentity {
         for group in try store.groups().map(\.group) {
             if group == GroupID.directory {
                 try store.removeGroup(group)
+                try store.sweepNow()
             } else {
                 try FenceFacts.setAside(group, in: store)
             }

@@ -29,6 +29,7 @@ package struct InMemoryKeyTable: KeyTable, Equatable, Sendable {
     /// The parts of published and of unpublished bodies.
     package private(set) var parts: [ResourcePart] = []
     package var resourceCatalog = ResourceCatalog.shipped
+    package var idempotencyLimit = KeyStateMachine.maximumIdempotencyRecords
 
     package init() {}
 
@@ -146,6 +147,13 @@ package struct InMemoryKeyTable: KeyTable, Equatable, Sendable {
     }
     package func idempotencyCount() -> Int { records.count }
     package func oldestIdempotencyRecord() -> IdempotencyRecord? { recordOrder.rows.first.flatMap { records[$0] } }
+    package func oldestRecordOfBusiestPrincipal() -> IdempotencyRecord? {
+        let older = recordOrder.rows.dropLast(idempotencyLimit).compactMap { records[$0] }
+        var counts: [String: Int] = [:]
+        for record in older { counts[record.principal, default: 0] += 1 }
+        let most = counts.values.max()
+        return older.first { counts[$0.principal] == most }
+    }
     package mutating func put(_ record: IdempotencyRecord) {
         records[Self.id(record.principal, record.key)] = record
         recordOrder[record.index] = Self.id(record.principal, record.key)

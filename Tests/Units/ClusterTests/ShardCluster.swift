@@ -15,6 +15,8 @@ final class RecordingOutbox: ShardOutbox {
 /// Stores `key=value` and gives back what stood there before. A write to `poison` halts the group.
 final class NotesMachine: ReplicatedStateMachine {
     var compactionLimit: LogIndex?
+    /// How many rows the loader of the last snapshot had read.
+    private(set) var rowsFromLoader: Int?
 
     func apply(_ payload: [UInt8], at position: LogPosition, to tables: inout TableTransaction) -> ApplyResult {
         guard let split = payload.firstIndex(of: UInt8(ascii: "=")) else { return .halt("an entry is no command") }
@@ -27,6 +29,21 @@ final class NotesMachine: ReplicatedStateMachine {
     func admits(_ change: MembershipProposal, in tables: inout TableTransaction) -> Bool? { true }
     func didCommit(_ changes: TableChanges, at position: LogPosition) {}
     func didLoad(_ table: any TableReader, at position: LogPosition) {}
+    func makeLoader() -> (any TableLoader)? { NotesLoader() }
+    func didLoad(_ table: any TableReader, at position: LogPosition, readBy loader: any TableLoader) {
+        rowsFromLoader = (loader as? NotesLoader)?.rowCount.value
+    }
+}
+
+/// Counts the rows of a table.
+final class NotesLoader: TableLoader {
+    let rowCount = Answer<Int>()
+
+    func read(_ table: any TableReader, at position: LogPosition) {
+        if let rows = try? table.rows(withPrefix: [], after: nil, limit: .max) { rowCount.set(rows.count) }
+    }
+
+    func release() {}
 }
 
 /// Hands frames on, and answers no call.
@@ -93,6 +110,8 @@ final class ShardCluster {
     private(set) var notices: [ShardNotice] = []
     /// Snapshots that leaders want sent. Nobody carries them.
     private(set) var snapshots: [SnapshotDispatch] = []
+    /// What shards have handed out. Nobody runs it.
+    private(set) var background: [BackgroundWork] = []
     /// When each replica was asked to take leadership, in virtual milliseconds.
     private(set) var asked: [ReplicaID: [UInt64]] = [:]
     /// Nanoseconds that each frame takes; only `sleep` lets them pass.
@@ -125,6 +144,7 @@ final class ShardCluster {
         for completion in effects.completions { completion() }
         notices += effects.notices
         snapshots += effects.snapshots
+        background += effects.background
     }
 
     /// Delivers everything that is under way, again and again until nothing is.

@@ -62,6 +62,7 @@ private final class TimedStore: NodeStore {
     func stage(_ descriptor: SnapshotDescriptor, for group: GroupID) throws(StorageError) -> any SnapshotStaging {
         try inner.stage(descriptor, for: group)
     }
+    func staged(for group: GroupID) throws(StorageError) -> SnapshotDescriptor? { try inner.staged(for: group) }
     func discardStaged(_ group: GroupID) throws(StorageError) { try inner.discardStaged(group) }
     func close() { inner.close() }
 }

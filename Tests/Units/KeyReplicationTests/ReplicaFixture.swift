@@ -46,12 +46,14 @@ extension ApplyResult {
 /// One replica of a placement group, driven by hand.
 final class ReplicaFixture {
     let table = MemoryTable()
-    let replica = KeyReplica()
+    let replica: KeyReplica
     var index: UInt64 = 0
     static let name = try! KeyName(parsing: "eu/acme/orders")
     static let regions = ["eu-west", "eu-central", "eu-north"].map {
         Region(name: $0, cloud: "aws", jurisdictions: ["EU"])
     }
+
+    init(replica: KeyReplica = KeyReplica()) { self.replica = replica }
 
     static func holder(_ node: UInt16) -> Holder {
         Holder(

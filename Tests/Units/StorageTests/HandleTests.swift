@@ -27,7 +27,7 @@ struct HandleTests {
                 try store.makeGroup(GroupID(group.rawValue + 100))
                 try store.removeGroup(GroupID(group.rawValue + 100))
             }
-            store.updateCompaction()
+            try store.sweepNow()
             try #require(try store.stored(group).applied.index.rawValue == round)
         }
     }

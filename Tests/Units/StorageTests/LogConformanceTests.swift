@@ -150,6 +150,7 @@ struct LogConformanceTests {
         try fixture.store.append(Samples.entries(1...3))
         try fixture.store.refreshMark()
         try fixture.store.removeGroup(Samples.group)
+        try fixture.store.sweepNow()
         #expect(fixture.store.isSwept)
         try fixture.store.removeTombstone(of: Samples.group)
         try fixture.crash()

@@ -68,9 +68,11 @@ struct RemovedGroupTests {
 
         var source = isSendingSnapshot ? try store.snapshot(of: GroupID(8)) : nil
         try store.removeGroup(Samples.group)
+        #expect(!store.isSwept, "the removal itself has rewritten the files")
+        try store.sweepNow()
         #expect(store.isSwept == (source == nil))
         source = nil
-        store.updateCompaction()
+        try store.sweepNow()
         #expect(store.isSwept)
         // RocksDB deletes a file a little after nobody needs it any more.
         for _ in 0..<500 where !findings(in: directory, "live").isEmpty { try await Task.sleep(for: .milliseconds(20)) }
@@ -78,5 +80,55 @@ struct RemovedGroupTests {
         try store.append(Samples.entries(1...1), to: GroupID(8))
         store.close()
         #expect(findings(in: directory, "live") == [])
+    }
+
+    @Test("A sweep that comes after the end of its store does nothing, and the next start makes up for it")
+    func sweepAfterClose() throws {
+        let directory = try TemporaryFolder()
+        let first = try directory.makeStore()
+        try first.removeGroup(Samples.group)
+        let late = try #require(first.nextSweep())
+        first.close()
+        let second = try RocksDBStore(path: directory.path + "/live")
+        try late.run()
+        #expect(!first.isSwept && !second.isSwept)
+        try second.sweepNow()
+        #expect(second.isSwept)
+        #expect(second.nextSweep() == nil)
+        second.close()
+    }
+
+    @Test(
+        "No file keeps a discarded transfer, even if the process ends before the sweep", .timeLimit(.minutes(10)),
+        arguments: [false, true])
+    func brokenTransfer(restartsBeforeSweep: Bool) async throws {
+        let sender = InMemoryStore()
+        try sender.makeGroup()
+        try sender.append(Samples.entries(1...1))
+        let value = "CANARY-CHUNK" + String(repeating: "x", count: 64 << 10)
+        let rows: [(String, String?)] = (0..<64).map { ("row \($0)", value) }
+        try sender.apply(rows, at: 1)
+        let source = try sender.snapshot(of: Samples.group)
+
+        let directory = try TemporaryFolder()
+        var store = try directory.makeStore()
+        let staging = try store.stage(source.descriptor, for: Samples.group)
+        for sequence in 0..<source.descriptor.lastChunk { try staging.accept(try source.chunk(sequence)) }
+        // The start writes the chunks out of the log of the database into tables.
+        store.close()
+        store = try RocksDBStore(path: directory.path + "/live")
+        #expect(try store.staged(for: Samples.group) == source.descriptor)
+        try store.discardStaged(Samples.group)
+        if restartsBeforeSweep {
+            store.close()
+            store = try RocksDBStore(path: directory.path + "/live")
+        }
+        #expect(!findings(in: directory, "live").isEmpty, "what is not found before shows nothing afterwards")
+
+        try store.sweepNow()
+        #expect(try store.staged(for: Samples.group) == nil)
+        for _ in 0..<500 where !findings(in: directory, "live").isEmpty { try await Task.sleep(for: .milliseconds(20)) }
+        #expect(findings(in: directory, "live") == [])
+        store.close()
     }
 }

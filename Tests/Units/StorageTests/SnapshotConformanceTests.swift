@@ -115,4 +115,23 @@ struct SnapshotConformanceTests {
         #expect(try to.store.stage(source.descriptor, for: Samples.group).next == 0)
         #expect(try to.store.everyEntry() == Samples.entries(1...1, term: 1, "stale"))
     }
+
+    @Test("The rows of a verified image can be read before they are in force", arguments: StoreKind.allCases)
+    func stagedRows(kind: StoreKind) throws {
+        let sender = try StoreFixture(kind)
+        try sender.store.append(Samples.entries(1...2))
+        try sender.store.apply([("a", "1"), ("b", "2")], at: 2)
+        let source = try sender.store.snapshot(of: Samples.group)
+        let receiver = try StoreFixture(kind)
+        let staging = try receiver.store.stage(source.descriptor, for: Samples.group)
+        try staging.accept(try source.chunk(0))
+        #expect(throws: StorageError.self) { _ = try staging.table() }
+        try staging.verify()
+
+        let table = try staging.table()
+        let later = try table.rows(withPrefix: [], after: Array("a".utf8), limit: 10)
+        #expect(later == [TableRow(key: Array("b".utf8), value: Array("2".utf8))])
+        #expect(try table.value(for: Array("a".utf8)) == Array("1".utf8))
+        #expect(try receiver.store.text("a") == nil)
+    }
 }

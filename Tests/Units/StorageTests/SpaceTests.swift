@@ -109,7 +109,7 @@ struct SpaceTests {
         let directory = try TemporaryFolder()
         var options = RocksDBStoreOptions()
         // A flush every few writes, and a merge for every second flush.
-        options.settings = "write_buffer_size=65536;level0_file_num_compaction_trigger=2"
+        options.settings = "write_buffer_size=65536;level0_file_num_compaction_trigger=2;max_write_buffer_number=2"
         let room = Room()
         options.space = { _ in room.space }
         let store = try directory.makeStore(options)
@@ -165,13 +165,14 @@ struct SpaceTests {
         }
         #expect(isThere())
         try second.removeGroup(Samples.group)
+        try second.sweepNow()
         #expect(isThere(), "tables were merged without room")
         second.close()
         let store = try RocksDBStore(path: directory.path + "/live", options: options)
-        store.updateCompaction()
+        try store.sweepNow()
         #expect(isThere(), "tables were merged without room after a restart")
         room.free.store(1 << 39, ordering: .relaxed)
-        store.updateCompaction()
+        try store.sweepNow()
         // RocksDB deletes a table a little after nobody needs it any more.
         for _ in 0..<500 where isThere() { try await Task.sleep(for: .milliseconds(20)) }
         #expect(!isThere())

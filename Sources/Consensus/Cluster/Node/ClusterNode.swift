@@ -70,6 +70,7 @@ package final class ClusterNode: Sendable {
                     for completion in effects.completions { completion() }
                     for notice in effects.notices { observer(notice) }
                     for dispatch in effects.snapshots { sender.send(dispatch) }
+                    for work in effects.background { late.start(work) }
                     for group in effects.changed { watchers.tell(group) }
                 })
         }
@@ -294,11 +295,19 @@ private final class Handover: Sendable {
     init(_ machine: sending any ReplicatedStateMachine) { self.machine = machine }
 }
 
-/// Lets the snapshot sender be made before the shards that it reports to.
+/// Lets the snapshot sender and background work report to shards that are made later.
 private final class LateShards: Sendable {
     private let state = Mutex<ShardSet?>(nil)
     var shards: ShardSet? { state.withLock { $0 } }
     func attach(_ shards: ShardSet) { state.withLock { $0 = shards } }
+
+    /// Such work is rare and blocks for seconds, so each piece has a thread of its own.
+    func start(_ work: BackgroundWork) {
+        startThread(named: "background") {
+            work.run()
+            if case .read(let read) = work { self.shards?[read.group].post(.snapshotRead(read)) }
+        }
+    }
 }
 
 /// Collects the outcomes of proposals, and hands them over with the last one.

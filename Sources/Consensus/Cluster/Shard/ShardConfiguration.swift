@@ -37,6 +37,10 @@ package struct ShardConfiguration: Sendable {
     package var compactionStep: UInt64 = 5_000
     /// The log of a leader may exceed the trail by this many steps while a replica that answers still needs it.
     package var patientSteps: UInt64 = 10
+    /// The rows of a snapshot with more bytes are read in the background before it is installed.
+    package var inlineSnapshotBytes: UInt64 = 256 << 10
+    /// What has come of a snapshot is kept for this long after its transfer broke off, so that a sender can resume it.
+    package var stagedSnapshotLifetime: UInt64 = 300_000_000_000
     /// A preferred replica must have been caught up this long before leadership is handed to it.
     package var preferenceHysteresis: UInt64 = 30_000_000_000
     /// A node that was found to have a slow disk takes no leadership until its disk was quick for this long.

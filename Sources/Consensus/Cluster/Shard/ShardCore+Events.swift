@@ -44,9 +44,8 @@ extension ShardCore {
         case .snapshotOffer(let offer, let completion):
             let result = Result { () throws(ClusterError) in try stage(offer) }
             effects.completions.append { completion(result) }
-        case .snapshotChunk(let offer, let chunk, let completion):
-            let result = Result { () throws(ClusterError) in try accept(chunk, of: offer) }
-            effects.completions.append { completion(result) }
+        case .snapshotChunk(let offer, let chunk, let completion): accept(chunk, of: offer, completion)
+        case .snapshotRead(let read): finish(read)
         case .drain: isDraining = true
         case .endDrain: isDraining = false
         case .status(let completion):
@@ -217,52 +216,5 @@ extension ShardCore {
         }
         group.core.transferLeadership(to: target)
         return nil
-    }
-
-    // MARK: Snapshots coming in
-
-    private func stage(_ offer: SnapshotOffer) throws(ClusterError) -> UInt64 {
-        guard let group = group(offer.group) else { throw .noSuchGroup(offer.group) }
-        if let stopped = group.stopped { throw stopped }
-        guard space != .full else { throw .noSpace }
-        guard offer.to == configuration.replica else { throw .refused("the snapshot is for another replica") }
-        guard offer.term >= group.core.term else { throw .refused("the snapshot is from an older term") }
-        if let former = group.former, offer.descriptor.metadata.position < former.last {
-            throw .refused("the snapshot is older than what this node once had")
-        }
-        guard offer.descriptor.metadata.position.index > group.core.commitIndex else {
-            // A crash between the installation and the answer: the leader does not know of it, and would offer the same
-            // state again and again. Consensus answers with how far this replica is.
-            step(offer.message, on: group)
-            throw .refused("the snapshot is older than what this replica has")
-        }
-        do {
-            let staging = try store.stage(offer.descriptor, for: offer.group)
-            group.staging = (offer, staging)
-            // A crash may have left all chunks and no installed image. The last one is asked for again, which installs
-            // it: the sender has none after it.
-            return min(staging.next, offer.descriptor.lastChunk)
-        } catch {
-            throw .storage("\(error)")
-        }
-    }
-
-    private func accept(_ chunk: SnapshotChunk, of offer: SnapshotOffer) throws(ClusterError) -> UInt64 {
-        guard let group = group(offer.group), let staging = group.staging, staging.offer == offer else {
-            throw .refused("no such snapshot was offered")
-        }
-        do {
-            try staging.store.accept(chunk)
-            if chunk.isLast {
-                try staging.store.verify()
-                group.staging = nil
-                step(offer.message, on: group)
-                // Installed at once: an offer later in this turn would throw away what is staged.
-                pump()
-            }
-            return staging.store.next
-        } catch {
-            throw .storage("\(error)")
-        }
     }
 }

@@ -29,6 +29,9 @@ extension ShardCore {
             machine: machine, applied: stored.applied,
             truncated: stored.truncated.index, preference: preference, touched: touched)
         group.former = former
+        if let staged = try store.staged(for: stored.group) {
+            group.incoming = IncomingSnapshot(index: staged.metadata.position.index, stage: .abandoned, activeAt: nil)
+        }
         machine.didLoad(try store.table(of: stored.group), at: stored.applied)
         group.published.publish(applied: stored.applied.index)
         group.publish()
@@ -91,6 +94,7 @@ extension ShardCore {
         stop(group, because: .noSuchGroup(id))
         groups.removeAll { $0.id == id }
         touched.remove(group)
+        effects.background.append(.releasing(group.machine))
         do {
             // The votes of a former incarnation do not bind this one.
             let isOwn = !group.isFenced || group.core.membership.contains(configuration.replica)
@@ -98,10 +102,15 @@ extension ShardCore {
             try store.removeGroup(id)
             try store.setFact(nil, for: Self.quarantineKey(id))
             if group.isFenced { try store.setFact(nil, for: FenceFacts.key(id)) }
+            handOutSweep()
             return nil
         } catch {
             return .storage("\(error)")
         }
+    }
+
+    func handOutSweep() {
+        if let sweep = store.nextSweep() { effects.background.append(.sweep(sweep)) }
     }
 
     /// Every group's condition, for status pages.

@@ -34,7 +34,11 @@ extension ShardCore {
                 effects.completions = []
                 guard mustSucceed({ try store.append(round.appends) }) != nil else { return }
                 noteWritten(round.appends)
-                for append in round.appends where append.snapshot != nil { installed(append) }
+                for append in round.appends {
+                    if let snapshot = append.snapshot, let group = group(append.group) {
+                        didInstall(snapshot, in: group)
+                    }
+                }
             }
             for (group, responses) in round.appended { deliver(responses, from: group, into: &round.outgoing) }
             // Votes and acknowledgements: only now is what they promise on disk.
@@ -108,18 +112,6 @@ extension ShardCore {
                 outgoing.add(response, of: group.id)
             }
         }
-    }
-
-    private func installed(_ append: GroupAppend) {
-        guard let group = group(append.group), let metadata = append.snapshot else { return }
-        group.applied = metadata.position
-        group.former = nil
-        group.truncated = metadata.position.index
-        if let table = mustSucceed({ try store.table(of: group.id) }) {
-            group.machine.didLoad(table, at: metadata.position)
-        }
-        group.published.publish(applied: metadata.position.index)
-        effects.notices.append(.snapshotInstalled(group.id, metadata.position))
     }
 
     private func dispatchSnapshot(_ message: Message, of group: ShardGroup) {

@@ -87,13 +87,8 @@ extension ShardCore {
         // What was synced since is then known outside of the database too: a log that comes back shorter is told.
         guard mustSucceed({ try store.refreshMark() }) != nil else { return }
         store.updateCompaction()
-        for group in groups where group.stopped == nil {
-            // The log has brought the replica further than the snapshot whose transfer broke off.
-            guard let offer = group.staging?.offer, offer.descriptor.metadata.position.index <= group.applied.index
-            else { continue }
-            group.staging = nil
-            guard mustSucceed({ try store.discardStaged(group.id) }) != nil else { return }
-        }
+        discardBrokenTransfers()
+        handOutSweep()
         let slow = slowPace()
         for group in groups where group.stopped == nil && group.isLeader {
             judgeHandover(of: group)

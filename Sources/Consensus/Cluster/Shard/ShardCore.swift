@@ -127,6 +127,7 @@ package final class ShardCore<Outbox: ShardOutbox> {
         group.stopped = error
         group.touch()
         group.published.publish(isStopped: true, isFenced: group.isFenced)
+        cancelRead(of: group, because: error)
         let waiting = group.drainWaiters()
         for proposal in waiting.proposals {
             // The other replicas of a group that leaves this node may still commit it.
@@ -154,6 +155,10 @@ extension ShardCore {
                 proposal.completion(.failure(proposal.proposedAs == nil ? .shuttingDown : .outcomeUnknown))
             }
             for read in waiting.reads { read.completion(.failure(.shuttingDown)) }
+            if case .reading(let read, let completion)? = group.incoming?.stage {
+                read.cancel()
+                completion(.failure(.shuttingDown))
+            }
         }
         store.close()
     }

@@ -31,6 +31,8 @@ package enum ShardEvent {
     case snapshotSent(GroupID, to: ReplicaID, succeeded: Bool)
     case snapshotOffer(SnapshotOffer, @Sendable (Result<UInt64, ClusterError>) -> Void)
     case snapshotChunk(SnapshotOffer, SnapshotChunk, @Sendable (Result<UInt64, ClusterError>) -> Void)
+    /// The background work `read` is done.
+    case snapshotRead(SnapshotRead)
     /// Hands every leadership away, also one that comes later, and takes none from a dead leader.
     case drain
     case endDrain
@@ -44,13 +46,17 @@ package struct ShardEffects {
     package var completions: [@Sendable () -> Void] = []
     /// Snapshots that consensus wants sent.
     package var snapshots: [SnapshotDispatch] = []
+    /// What must not hold up the shard's thread.
+    package var background: [BackgroundWork] = []
     /// Lines for the log: changes of leader, halted groups.
     package var notices: [ShardNotice] = []
     /// Groups with another leader, term or applied index than before the turn, and those that stopped.
     package var changed: [GroupID] = []
     /// Synced writes of entries that the turn waited for.
     package var syncs: UInt64 = 0
-    package var isIdle: Bool { completions.isEmpty && snapshots.isEmpty && notices.isEmpty && changed.isEmpty }
+    package var isIdle: Bool {
+        completions.isEmpty && snapshots.isEmpty && background.isEmpty && notices.isEmpty && changed.isEmpty
+    }
 }
 
 /// Something an operator wants to read.

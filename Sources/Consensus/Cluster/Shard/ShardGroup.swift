@@ -53,7 +53,8 @@ final class ShardGroup {
     var sendingSnapshots: [ReplicaID] = []
     /// Until then the receiver of a snapshot may be catching up from the log.
     var catchUpUntil: UInt64 = 0
-    var staging: (offer: SnapshotOffer, store: any SnapshotStaging)?
+    /// The snapshot that the store has staged.
+    var incoming: IncomingSnapshot?
     /// Digests noted at marks, newest last.
     var digestMarks: [(index: LogIndex, digest: [UInt8])] = []
     var lastDigestMark: UInt64 = 0

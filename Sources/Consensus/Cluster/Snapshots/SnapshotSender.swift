@@ -47,6 +47,9 @@ package final class SnapshotSender: Sendable {
     /// Queues a snapshot behind those before it.
     package func send(_ dispatch: SnapshotDispatch) { queue.yield(dispatch) }
 
+    /// The receiver reads all rows before it answers the last chunk. It has a further second for every 20,000.
+    private static func installTimeout(rows: UInt64) -> Duration { callTimeout + .seconds(rows / 20_000) }
+
     /// A snapshot that may not go, or may not come.
     static func outside(_ group: GroupID) -> ClusterError { .refused("group \(group.rawValue) may not be held there") }
 
@@ -63,8 +66,9 @@ package final class SnapshotSender: Sendable {
                 let chunk = try job.source.chunk(next)
                 let started = ContinuousClock.now
                 let body = SnapshotWire.encode(offer: offer, chunk: chunk)
+                let timeout = chunk.isLast ? installTimeout(rows: job.offer.descriptor.totalRows) : callTimeout
                 next = try SnapshotWire.decode(
-                    next: await network.call(.snapshotChunk, on: job.to, body: body, timeout: callTimeout))
+                    next: await network.call(.snapshotChunk, on: job.to, body: body, timeout: timeout))
                 if chunk.isLast { return true }
                 let share = Duration.nanoseconds(Int64(UInt64(chunk.bytes.count) * 1_000_000_000 / bytesPerSecond))
                 try await Task.sleep(until: started + share)

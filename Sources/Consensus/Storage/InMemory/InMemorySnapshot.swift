@@ -78,6 +78,11 @@ final class InMemoryStaging: SnapshotStaging {
         }
     }
 
+    func table() throws(StorageError) -> any TableReader & Sendable {
+        guard let image = mutex.locked({ self.image }) else { throw .snapshotRejected("it is not verified") }
+        return image
+    }
+
     private func assembled() throws(StorageError) -> SortedRows {
         var (function, parser, rows) = (SHA256(), SnapshotRowParser(), SortedRows())
         for chunk in chunks {

@@ -229,6 +229,12 @@ package final class InMemoryStore: NodeStore {
         return staging
     }
 
+    package func staged(for group: GroupID) throws(StorageError) -> SnapshotDescriptor? {
+        mutex.lock()
+        defer { mutex.unlock() }
+        return try find(group).staging?.descriptor
+    }
+
     package func discardStaged(_ group: GroupID) throws(StorageError) {
         mutex.lock()
         defer { mutex.unlock() }

@@ -1,5 +1,5 @@
 /// Rows sorted by key.
-struct SortedRows: Sendable {
+struct SortedRows: TableReader, Sendable {
     private(set) var rows: [TableRow] = []
     private(set) var digest = RowDigest()
 

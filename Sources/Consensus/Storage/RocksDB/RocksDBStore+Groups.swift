@@ -41,16 +41,10 @@ extension RocksDBStore {
         try commit(sync: true)
         found.staging = nil
         live[group] = nil
-        // The log of the database keeps all rows until none of its families needs it any more, this one included.
-        for column in Column.ofGroups + [.meta] {
-            if let reason = database.flush(column) { throw fail("a write to the store failed: \(reason)") }
-        }
-        shared.didFlush(removed: group)
-        shared.updateCompaction(of: database, waits: true)
         try refreshMarkIfDue()
     }
 
-    package var isSwept: Bool { shared.isSwept }
+    package var isSwept: Bool { !shared.sweeps.hasRemovedGroups }
 
     package func removeTombstone(of group: GroupID) throws(StorageError) {
         guard shared.isRemoved(group) else { return }

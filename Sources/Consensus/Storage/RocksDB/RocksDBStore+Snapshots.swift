@@ -24,6 +24,10 @@ extension RocksDBStore {
         return staging
     }
 
+    package func staged(for group: GroupID) throws(StorageError) -> SnapshotDescriptor? {
+        try find(group).staging?.descriptor
+    }
+
     package func discardStaged(_ group: GroupID) throws(StorageError) {
         let group = try find(group)
         guard let staging = group.staging else { return }

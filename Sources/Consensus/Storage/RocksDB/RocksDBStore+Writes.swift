@@ -10,12 +10,12 @@ extension RocksDBStore {
                 ready: group.staging?.ready == nil ? nil : group.staging?.descriptor.metadata)
         }
         guard try isDurabilityDue(appends) else { return }
-        var swapped: [(group: RocksGroup, generation: UInt32)] = []
+        var swapped: [(group: RocksGroup, generation: UInt32, bytes: UInt64)] = []
         for append in appends {
             let group = try find(append.group)
             touch(group)
-            if let snapshot = append.snapshot, let ready = group.staging?.ready {
-                swapped.append((group, group.generation))
+            if let snapshot = append.snapshot, let staging = group.staging, let ready = staging.ready {
+                swapped.append((group, group.generation, staging.descriptor.totalBytes))
                 install(snapshot, ready, in: group, database)
             }
             if !append.entries.isEmpty { try add(append.entries, to: group, database) }
@@ -25,7 +25,10 @@ extension RocksDBStore {
         let time = try commit(sync: true)
         // A vote says little of how long entries will take.
         if appends.contains(where: { !$0.entries.isEmpty }) { noteSync(time) }
-        for (group, generation) in swapped { try dropOld(generation, of: group, database) }
+        for (group, generation, bytes) in swapped {
+            try dropOld(generation, of: group, database)
+            if bytes >= Leftover.leastBytes { shared.sweeps.add(.transfer(of: group.id, generation: generation)) }
+        }
         try refreshMarkIfDue()
     }
 

@@ -63,6 +63,9 @@ package final class RocksDBStore: NodeStore {
             open.database = nil
             throw error
         }
+        for group in found.groups.values where group.staging == nil {
+            if let leftover = Leftover(foundIn: database, of: group) { shared.sweeps.add(leftover) }
+        }
         self.shared = shared
         self.options = options
         self.open = open
@@ -270,6 +273,13 @@ package final class RocksDBStore: NodeStore {
         shared.updateCompaction(of: database, waits: false)
     }
 
+    package func nextSweep() -> (any StoreSweep)? {
+        guard !hasFailed, let database = open.database, let waiting = shared.sweeps.waiting, !shared.sweeps.isRunning,
+            !waiting.isFlushed || shared.hasRoomToMerge && !database.hasSnapshots
+        else { return nil }
+        return RocksStoreSweep(database, shared)
+    }
+
     /// Renews the mark, flushes and closes. Further handles and snapshot sources that are still held keep the files
     /// open until released.
     package func close() {
@@ -288,6 +298,7 @@ package final class RocksDBStore: NodeStore {
         for group in live.values { group.staging = nil }
         if isOriginal {
             rowCheck?.stop()
+            if let database = open.database { shared.sweeps.close(database) }
             shared.close()
         }
         open.database = nil

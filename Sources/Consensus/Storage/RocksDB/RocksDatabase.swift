@@ -56,7 +56,9 @@ final class RocksDatabase: @unchecked Sendable {
         var settings: [OpaquePointer?] = []
         defer { for family in settings { rocksdb_options_destroy(family) } }
         do {
-            for column in Column.allCases { settings.append(try RocksTuning.makeOptions(of: column, from: options)) }
+            for column in Column.allCases {
+                settings.append(try RocksTuning.makeOptions(of: column, from: options, further: further))
+            }
         } catch {
             rocksdb_options_destroy(options)
             throw error
@@ -146,6 +148,25 @@ final class RocksDatabase: @unchecked Sendable {
                     handle, family(column), options, start.characters, start.count, end.characters, end.count)
             }
         }
+    }
+
+    /// Cuts a `compact` short that runs on another thread, and makes every later one do nothing.
+    func cancelRewrites() { rocksdb_disable_manual_compaction(handle) }
+
+    /// About how many bytes of the tables lie in the range, deleted rows included.
+    func tableBytes(in range: Leftover.KeyRange) -> UInt64 {
+        var bytes: UInt64 = 0
+        var error: UnsafeMutablePointer<CChar>?
+        range.start.withUnsafeBytes { start in
+            range.end.withUnsafeBytes { end in
+                let starts: [UnsafePointer<CChar>?] = [start.characters]
+                let ends: [UnsafePointer<CChar>?] = [end.characters]
+                rocksdb_approximate_sizes_cf(
+                    handle, family(range.column), 1, starts, [start.count], ends, [end.count], &bytes, &error)
+            }
+        }
+        // An unknown size must not keep a range from its sweep.
+        return takeRocksError(&error) == nil ? bytes : .max
     }
 
     /// Whether a read snapshot is open. It keeps the deleted rows of every group in the files.

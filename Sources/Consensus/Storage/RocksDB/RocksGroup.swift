@@ -190,8 +190,6 @@ final class RocksGroup: LogReader {
 
 /// The rows of a group as they are now.
 final class RocksTable: TableReader {
-    /// Who asks for so many rows reads a whole table, once.
-    private static let scan = 512
     private let group: RocksGroup
 
     init(_ group: RocksGroup) { self.group = group }
@@ -203,8 +201,19 @@ final class RocksTable: TableReader {
 
     func rows(withPrefix prefix: [UInt8], after: [UInt8]?, limit: Int) throws(StorageError) -> [TableRow] {
         guard !group.isRemoved else { throw .groupRemoved(group.id) }
+        return try group.open.get().tableRows(under: group.rowPrefix, withPrefix: prefix, after: after, limit: limit)
+    }
+}
+
+extension RocksDatabase {
+    /// Who asks for so many rows reads a whole table, once.
+    private static let scan = 512
+
+    /// As `TableReader.rows`, of the table whose keys begin with `base`.
+    func tableRows(
+        under base: [UInt8], withPrefix prefix: [UInt8], after: [UInt8]?, limit: Int
+    ) throws(StorageError) -> [TableRow] {
         guard limit > 0 else { return [] }
-        let base = group.rowPrefix
         var start = base + prefix
         let end = RocksKeys.end(ofPrefix: start)
         // The first key behind `after` is `after` with a zero byte.
@@ -212,7 +221,7 @@ final class RocksTable: TableReader {
         guard bytesPrecede(start, end) else { return [] }
         // A read without a limit is of the few rows of one kind, and comes again.
         let isScan = limit >= Self.scan && limit < .max
-        let rows = RocksIterator(try group.open.get(), .state, from: start, to: end, fillsCache: !isScan)
+        let rows = RocksIterator(self, .state, from: start, to: end, fillsCache: !isScan)
         var found: [TableRow] = []
         if isScan { found.reserveCapacity(min(limit, 4096)) }
         while rows.isValid {

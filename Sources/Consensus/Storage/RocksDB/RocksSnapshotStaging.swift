@@ -93,6 +93,11 @@ final class RocksSnapshotStaging: SnapshotStaging {
         ready = Ready(generation: generation, digest: parser.digest)
     }
 
+    func table() throws(StorageError) -> any TableReader & Sendable {
+        guard let ready else { throw .snapshotRejected("it is not verified") }
+        return RocksConcurrentReader(try owner().database(), rowPrefix: RocksKeys.rows(group.id, ready.generation))
+    }
+
     /// Writes the rows of chunk `next`, and the chunk itself unless it is there.
     private func expand(_ bytes: [UInt8], _ store: RocksDBStore) throws(StorageError) {
         let database = try store.database()
@@ -130,6 +135,7 @@ final class RocksSnapshotStaging: SnapshotStaging {
         for key in RocksKeys.stagedRows(group.id) { store.set(.staged, key, of: group, to: nil, database) }
         try store.commit(sync: false)
         try beginAnew(store)
+        store.shared.sweeps.add(.transfer(of: group.id, generation: generation))
     }
 
     private func sweep(_ column: Column, _ prefix: [UInt8], _ store: RocksDBStore) throws(StorageError) {

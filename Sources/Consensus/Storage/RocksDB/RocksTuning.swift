@@ -4,6 +4,7 @@ import CRocksDB
 enum RocksTuning {
     /// Settings that the C API has no call for.
     private static let text = "max_bgerror_resume_count=0;track_and_verify_wals_in_manifest=true"
+    private static let mergeTrigger = "level0_file_num_compaction_trigger"
     private static let mebibyte = 1024 * 1024
 
     /// The settings with further ones in their place. Without `compacts` files are not merged until somebody allows it.
@@ -19,12 +20,19 @@ enum RocksTuning {
         return try changed(options, by: further)
     }
 
-    /// The settings of one family. The caller destroys them.
-    static func makeOptions(of column: Column, from base: OpaquePointer) throws(StorageError) -> OpaquePointer {
+    /// The settings of one family. `further` are those that `base` was made with. The caller destroys them.
+    static func makeOptions(
+        of column: Column, from base: OpaquePointer, further: String
+    ) throws(StorageError) -> OpaquePointer {
         var settings = column.hintedPrefix.map { ["memtable_insert_with_hint_prefix_extractor=fixed:\($0)"] } ?? []
         // Most rows that are read are not in the memtable: the name of a new key, or a key that was long untouched.
         if column == .state {
             settings += ["memtable_whole_key_filtering=true", "memtable_prefix_bloom_size_ratio=0.02"]
+        }
+        // Key ids are random, so each merge of new tables rewrites the whole level below, up to 256 MiB. With the
+        // default of a merge for every four tables, the cost of a write grew with the number of keys.
+        if column == .state, !further.contains(mergeTrigger) {
+            settings += ["\(mergeTrigger)=16", "level0_slowdown_writes_trigger=64"]
         }
         return try changed(base, by: settings.joined(separator: ";"))
     }
@@ -52,6 +60,9 @@ enum RocksTuning {
         rocksdb_options_set_manual_wal_flush(options, 0)
         rocksdb_options_set_max_open_files(options, -1)
         rocksdb_options_set_write_buffer_size(options, 8 * mebibyte)
+        // A snapshot fills a memtable in a quarter of a second. With the default of two, one slow flush would stop the
+        // writes of all groups.
+        rocksdb_options_set_max_write_buffer_number(options, 4)
         rocksdb_options_set_db_write_buffer_size(options, 32 * mebibyte)
         rocksdb_options_set_max_total_wal_size(options, UInt64(64 * mebibyte))
         // Where nothing was merged for want of room tables have piled up. The default would then stop writes, and with

@@ -22,6 +22,7 @@ final class SharedStore: @unchecked Sendable {
     let path: String
     let options: RocksDBStoreOptions
     let hasFailed = Atomic(false)
+    let sweeps = SweepQueue()
     private let markFile: DurableMarkFile
 
     /// Orders the batches: each has the digest of all before it, and a synced one the next number.
@@ -57,10 +58,6 @@ final class SharedStore: @unchecked Sendable {
     /// Found at start, and not used through any handle yet.
     private var unclaimed: [GroupID: RocksGroup]
     private var removed: Set<GroupID>
-    /// Groups whose removed rows may still be in the files: for want of room, or since a process ended too early.
-    private var unswept: [GroupID]
-    /// Removals that are written, and not yet ready for a sweep.
-    private var unflushed = 0
 
     init(
         path: String, options: RocksDBStoreOptions, found: RocksRecovery, markFile: DurableMarkFile,
@@ -80,26 +77,17 @@ final class SharedStore: @unchecked Sendable {
         unclaimed = found.groups
         removed = found.removed
         // Nobody wrote down which of them were rewritten. To look for rows that are not there costs next to nothing.
-        unswept = found.removed.sorted()
+        for group in found.removed.sorted() { sweeps.add(.removed(group), isFlushed: true) }
     }
 
     // MARK: - Groups
 
     var identity: StoreIdentity? { state.locked { knownIdentity } }
     var groups: [StoredGroup] { state.locked { published.map(\.stored) } }
-    var isSwept: Bool { state.locked { unswept.isEmpty && unflushed == 0 } }
 
     func has(_ group: GroupID) -> Bool { state.locked { search(group).isFound } }
     func isRemoved(_ group: GroupID) -> Bool { state.locked { removed.contains(group) } }
     func forgetRemoval(of group: GroupID) { state.locked { _ = removed.remove(group) } }
-
-    /// After the deletion of a group has reached the tables, where a sweep finds it.
-    func didFlush(removed group: GroupID) {
-        state.locked {
-            unflushed -= 1
-            unswept.append(group)
-        }
-    }
 
     /// Gives a group that was found at start to the handle that first asks for it.
     func claim(_ group: GroupID) throws(StorageError) -> RocksGroup {
@@ -123,7 +111,7 @@ final class SharedStore: @unchecked Sendable {
             if group.isRemoved {
                 if isFound { published.remove(at: place) }
                 removed.insert(group.id)
-                unflushed += 1
+                sweeps.add(.removed(group.id))
             } else if isFound {
                 published[place] = Published(group)
             } else {
@@ -191,15 +179,18 @@ final class SharedStore: @unchecked Sendable {
 
     // MARK: - Merging
 
-    /// Allows or forbids merges by the room on the disk, and sweeps removed groups. Unless it `waits`, it leaves that
-    /// to a handle that is at it already.
+    /// As of the last `updateCompaction`.
+    var hasRoomToMerge: Bool { merging.locked { compaction.values.allSatisfy(\.isAllowed) } }
+
+    /// Allows or forbids merges by the room on the disk. Unless it `waits`, it leaves that to a thread that is at it
+    /// already.
     func updateCompaction(of database: RocksDatabase, waits: Bool) {
         if waits { merging.lock() } else if !merging.tryLock() { return }
         defer { merging.unlock() }
-        let (batches, unswept) = state.locked { (self.batches, self.unswept) }
+        let batches = state.locked { self.batches }
         lastLook.calls += 1
         // Merges follow writes, so without writes there is little to forbid.
-        let isIdle = batches == lastLook.batches && unswept.isEmpty && compaction.values.allSatisfy(\.isAllowed)
+        let isIdle = batches == lastLook.batches && sweeps.waiting == nil && compaction.values.allSatisfy(\.isAllowed)
         if isIdle, lastLook.calls < Self.idleCalls { return }
         lastLook = (batches, 0)
         // Where the room is not known it stays as it is.
@@ -211,19 +202,6 @@ final class SharedStore: @unchecked Sendable {
                 if rule != known, database.setCompaction(rule.isAllowed, of: column) { compaction[column] = rule }
             }
         }
-        if compaction.values.allSatisfy(\.isAllowed) { sweep(unswept, database) }
-    }
-
-    /// Deleted is not gone: only a rewrite takes the bytes out of the files. It writes as much as it reads, so where
-    /// there is no room for that it waits until there is.
-    private func sweep(_ groups: [GroupID], _ database: RocksDatabase) {
-        guard !groups.isEmpty, !database.hasSnapshots else { return }
-        for group in groups {
-            for column in Column.ofGroups {
-                database.compact(column, from: RocksKeys.group(group), to: RocksKeys.end(of: group))
-            }
-        }
-        state.locked { unswept.removeFirst(groups.count) }
     }
 
     /// Lets go of what would outlive the last handle.

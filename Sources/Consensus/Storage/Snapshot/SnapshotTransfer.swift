@@ -59,4 +59,7 @@ package protocol SnapshotStaging: AnyObject {
     func accept(_ chunk: SnapshotChunk) throws(StorageError)
     /// After the last chunk: whether the whole image is here and its checksum holds.
     func verify() throws(StorageError)
+    /// The rows of the verified image, for a reader on any thread. What it reads once the image is discarded means
+    /// nothing. It does not keep the store open.
+    func table() throws(StorageError) -> any TableReader & Sendable
 }

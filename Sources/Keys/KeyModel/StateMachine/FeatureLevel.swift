@@ -17,6 +17,8 @@ package enum FeatureLevel {
     package static let importedVersions = codedRefusals
     /// A minimum audit retention that can be set, approved prunes, and approvers who keep their placement from removal.
     package static let guardedEvidence = codedRefusals
+    /// Older idempotency records stay beside the newest ones, and the principal with most of them loses one first.
+    package static let sharedIdempotency = codedRefusals
     /// Versions keep a record of their exports.
     package static let exportRecords = codedRefusals
     /// Resources: replicated objects other than keys, policies and grants.

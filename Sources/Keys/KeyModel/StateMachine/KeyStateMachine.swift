@@ -9,7 +9,8 @@ package enum KeyStateMachine {
     package static let highestFeatureLevel = FeatureLevel.highest
     /// How long a repeated request gets its first answer, in milliseconds.
     package static let idempotencyRetention: Int64 = 24 * 3600 * 1000
-    /// Most idempotency records of a group; the oldest goes first.
+    /// How many of its newest idempotency records a group keeps. From `FeatureLevel.sharedIdempotency` it keeps as many
+    /// older ones too, and shares that room out among principals.
     package static let maximumIdempotencyRecords = 10_000
 
     /// Whether a program that knows behaviour up to `highest` can apply the command. It must not answer "no" by a
@@ -150,11 +151,19 @@ package enum KeyStateMachine {
     /// Bounded work per command. Over the limit two go for each that came; expired ones are looked for at every 64th
     /// index, and more may go then than came since.
     private static func forgetOldRecords<Table: KeyTable>(at now: Int64, index: UInt64, in table: inout Table) {
-        let isFull = table.idempotencyCount() > maximumIdempotencyRecords
+        var capacity = table.idempotencyLimit
+        if table.idempotencyCount() > capacity, table.featureLevel() >= FeatureLevel.sharedIdempotency {
+            capacity *= 2
+            // So a principal who writes much pushes out its own records, and not those of others.
+            if table.idempotencyCount() > capacity, let record = table.oldestRecordOfBusiestPrincipal() {
+                table.remove(record)
+            }
+        }
+        let isFull = table.idempotencyCount() > capacity
         guard isFull || index.isMultiple(of: 64) else { return }
         for _ in 0..<(isFull ? 2 : 128) {
             guard let record = table.oldestIdempotencyRecord(),
-                table.idempotencyCount() > maximumIdempotencyRecords || hasExpired(record, at: now)
+                table.idempotencyCount() > capacity || hasExpired(record, at: now)
             else { return }
             table.remove(record)
         }

@@ -69,6 +69,11 @@ package protocol KeyTable: AccessTable, ResourceRows {
     mutating func idempotencyCount() -> Int
     /// The oldest record by log index.
     mutating func oldestIdempotencyRecord() -> IdempotencyRecord?
+    /// How many of the newest records stay, whoever wrote them.
+    var idempotencyLimit: Int { get }
+    /// Looks at all records but the newest `idempotencyLimit`, and returns the oldest record of the principal who has
+    /// most of them. If several have equally many, it is the oldest of all their records.
+    mutating func oldestRecordOfBusiestPrincipal() -> IdempotencyRecord?
     /// There is none for the same principal and key.
     mutating func put(_ record: IdempotencyRecord)
     mutating func remove(_ record: IdempotencyRecord)

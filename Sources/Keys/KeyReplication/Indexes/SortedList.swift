@@ -14,6 +14,8 @@ struct SortedList<Element: Sendable>: Sendable {
     }
 
     var isEmpty: Bool { runs.isEmpty }
+    var first: Element? { runs.first?.first }
+    var last: Element? { runs.last?.last }
     var all: [Element] { runs.flatMap { $0 } }
 
     mutating func insert(_ element: Element, behind isBefore: (Element) -> Bool) {

@@ -51,9 +51,9 @@ package struct AppliedChange: Sendable {
         return (changes, entries.last?.index ?? last)
     }
 
-    /// The oldest records go first, so a reader that is far behind finds none and stops at the first row.
+    /// Old records go first, so a reader that is far behind finds only those that their principals' shares have kept.
     private static func records(before end: LogIndex, in table: any TableReader) throws -> IdempotencyTable {
-        var records = IdempotencyTable()
+        var records = IdempotencyTable(limit: .max)
         var after: [UInt8]?
         while true {
             let rows = try table.rows(withPrefix: [RowKey.Kind.idempotency.rawValue], after: after, limit: 256)

@@ -19,18 +19,20 @@ package final class KeyReplica: ReplicatedStateMachine {
     private var isOutdated = false
 
     /// `enforcement` is switched off by tests of the other locks only; another `highestFeatureLevel` than this
-    /// program's stands for an older or newer program in simulation, which also brings its own `verifier`.
+    /// program's stands for an older or newer program in simulation, which also brings its own `verifier`. All
+    /// replicas of a group must have the same `idempotencyLimit`, which only simulations lower.
     package init(
         view: KeyView = KeyView(), enforcement: PlacementEnforcement = .strict,
         highestFeatureLevel: UInt32 = KeyStateMachine.highestFeatureLevel, observer: (any ChangeObserver)? = nil,
-        verifier: any ApprovalVerifier = P256ApprovalVerifier()
+        verifier: any ApprovalVerifier = P256ApprovalVerifier(),
+        idempotencyLimit: Int = KeyStateMachine.maximumIdempotencyRecords
     ) {
         self.view = view
         self.enforcement = enforcement
         self.highestFeatureLevel = highestFeatureLevel
         self.observer = observer
         self.verifier = verifier
-        cache = ApplyCache(view: view)
+        cache = ApplyCache(view: view, idempotencyLimit: idempotencyLimit)
     }
 
     package var compactionLimit: LogIndex? { observer?.compactionLimit }
@@ -123,10 +125,26 @@ package final class KeyReplica: ReplicatedStateMachine {
     }
 
     package func didLoad(_ table: any TableReader, at position: LogPosition) {
-        view.load(table, at: position)
+        let loader = newLoader()
+        loader.read(table, at: position)
+        didLoad(table, at: position, readBy: loader)
+    }
+
+    package func makeLoader() -> (any TableLoader)? { newLoader() }
+
+    package func didLoad(_ table: any TableReader, at position: LogPosition, readBy loader: any TableLoader) {
+        guard let loader = loader as? KeyTableLoader, var contents = loader.take() else {
+            return didLoad(table, at: position)
+        }
+        view.exchangeState(with: &contents.view)
         view.recentChanges.removeAll()
-        cache.load(table)
+        cache.exchangeRows(with: &contents.applyRows)
+        loader.keep(contents)
         observer?.didLoad(at: position.index, featureLevel: view.featureLevel)
         isOutdated = view.featureLevel > highestFeatureLevel
+    }
+
+    private func newLoader() -> KeyTableLoader {
+        KeyTableLoader(resourceCatalog: view.resourceCatalog, idempotencyLimit: cache.own.idempotency.limit)
     }
 }

@@ -1,5 +1,4 @@
 import KeyModel
-import Storage
 
 /// What apply reads of a group without asking the store: its rows, decoded, as of the entry that was applied last.
 ///
@@ -8,10 +7,7 @@ import Storage
 /// Used on the shard's thread only.
 final class ApplyCache {
     let view: KeyView
-    var clock: Int64 = 0
-    /// As it stands in the table, so that the store need not read it for its digest.
-    var clockRow: [UInt8]?
-    var idempotency = IdempotencyTable()
+    var own: ApplyRows
     /// Why rows cannot be trusted: the group must stop.
     private(set) var damage: String?
 
@@ -37,7 +33,10 @@ final class ApplyCache {
     /// would pass over all removed rows again in each entry, since the store keeps their marks for a while.
     var discardedUpTo: [RowKey.Kind: [UInt8]] = [:]
 
-    init(view: KeyView) { self.view = view }
+    init(view: KeyView, idempotencyLimit: Int) {
+        self.view = view
+        own = ApplyRows(idempotencyLimit: idempotencyLimit)
+    }
 
     /// The committed keys, tenants, usage and resources.
     private var contents: KeyView? { hasDroppedContents ? nil : view }
@@ -143,39 +142,11 @@ final class ApplyCache {
         damage = damage ?? view.damage
     }
 
-    /// Takes over a whole table; the view has done so already.
-    func load(_ table: any TableReader) {
+    /// Takes over a whole table; the view has done so already. The caller gets the old rows.
+    func exchangeRows(with other: inout ApplyRows) {
         committed()
         discardedUpTo = [:]
-        damage = view.damage
-        idempotency = IdempotencyTable()
-        clock = 0
-        clockRow = nil
-        do throws(CodecError) {
-            if let row = try read({ () throws(StorageError) in try table.value(for: RowKey.single(.clock)) }) {
-                clock = try Counter(bytes: row).value
-                clockRow = row
-            }
-            let prefix = [RowKey.Kind.idempotency.rawValue]
-            var after: [UInt8]?
-            while true {
-                let rows = try read { () throws(StorageError) in
-                    try table.rows(withPrefix: prefix, after: after, limit: 1024)
-                }
-                for row in rows { idempotency.add(try IdempotencyRecord(bytes: row.value), row: row.value) }
-                guard rows.count == 1024, let last = rows.last else { break }
-                after = last.key
-            }
-        } catch {
-            damage = damage ?? "a stored row cannot be read: \(error.reason)"
-        }
-    }
-
-    private func read<Value>(_ body: () throws(StorageError) -> Value) throws(CodecError) -> Value {
-        do {
-            return try body()
-        } catch {
-            throw CodecError("the table cannot be read")
-        }
+        swap(&own, &other)
+        damage = view.damage ?? own.damage
     }
 }

@@ -2,7 +2,10 @@ import KeyModel
 
 /// The idempotency records of a group, decoded: found by principal and key, and known in the order of their log
 /// indexes. Every command looks one up and makes one, so none of them may cost a read of the store.
-struct IdempotencyTable {
+///
+/// The newest `limit` records are *recent*. The others are *older*, and are also kept by principal. That division
+/// follows from the rows alone, so a replica that has loaded them decides as one that has applied every entry.
+struct IdempotencyTable: Sendable {
     private struct Name: Hashable {
         let principal: String
         let key: [UInt8]
@@ -28,12 +31,11 @@ struct IdempotencyTable {
         func hash(into hasher: inout Hasher) { hasher.combine(digest) }
     }
 
-    private final class Entry {
+    private final class Entry: Sendable {
         let record: IdempotencyRecord
         /// As it stands in the table.
         let row: [UInt8]
         let name: Name
-        var hasLeft = false
 
         init(_ record: IdempotencyRecord, row: [UInt8]) {
             self.record = record
@@ -42,12 +44,55 @@ struct IdempotencyTable {
         }
     }
 
+    /// Entries by log index.
+    private struct Queue {
+        private(set) var list = SortedList<Entry>()
+        private(set) var count = 0
+
+        mutating func insert(_ entry: Entry) {
+            let index = entry.record.index
+            list.insert(entry) { $0.record.index < index }
+            count += 1
+        }
+
+        mutating func remove(_ entry: Entry) {
+            let index = entry.record.index
+            list.remove { $0.record.index < index }
+            count -= 1
+        }
+    }
+
+    /// Where a principal stands: the one with most older records first, and among equals the one with the oldest.
+    private struct Rank {
+        let count: Int
+        let oldest: Entry
+
+        init?(_ share: Queue) {
+            guard let first = share.list.first else { return nil }
+            count = share.count
+            oldest = first
+        }
+
+        func precedes(_ other: Rank) -> Bool {
+            count == other.count ? oldest.record.index < other.oldest.record.index : count > other.count
+        }
+    }
+
+    let limit: Int
     private var entries: [Name: Entry] = [:]
-    /// By log index. One that left out of turn stays here until the head has passed it.
-    private var order: [Entry] = []
-    private var head = 0
+    private var recent = Queue()
+    private var older = Queue()
+    /// The older records by principal. None is empty.
+    private var shares: [String: Queue] = [:]
+    private var ranks = SortedList<Rank>()
+
+    init(limit: Int) { self.limit = limit }
 
     var count: Int { entries.count }
+    /// The oldest by log index.
+    var oldest: IdempotencyRecord? { (older.list.first ?? recent.list.first)?.record }
+    /// See `KeyTable.oldestRecordOfBusiestPrincipal`.
+    var oldestOfBusiest: IdempotencyRecord? { ranks.first?.oldest.record }
 
     func record(principal: String, key: [UInt8]) -> IdempotencyRecord? {
         entries[Name(principal: principal, key: key)]?.record
@@ -57,25 +102,43 @@ struct IdempotencyTable {
     mutating func add(_ record: IdempotencyRecord, row: [UInt8]) {
         let entry = Entry(record, row: row)
         entries[entry.name] = entry
-        order.append(entry)
+        recent.insert(entry)
+        guard recent.count > limit, let aged = recent.list.first else { return }
+        recent.remove(aged)
+        older.insert(aged)
+        changeShare(of: aged.record.principal) { $0.insert(aged) }
     }
 
     /// Gives back the record's row; nil when there is no such record.
     mutating func remove(_ record: IdempotencyRecord) -> [UInt8]? {
-        let isOldest = head < order.count && order[head].record.index == record.index
-        guard let entry = isOldest ? order[head] : entries[Name(principal: record.principal, key: record.key)],
-            entry.record.index == record.index
-        else { return nil }
-        entries[entry.name] = nil
-        entry.hasLeft = true
-        while head < order.count, order[head].hasLeft { head += 1 }
-        if head > 1024, head > order.count / 2 {
-            order.removeFirst(head)
-            head = 0
+        let name = Name(principal: record.principal, key: record.key)
+        guard let entry = entries[name], entry.record.index == record.index else { return nil }
+        entries[name] = nil
+        guard let newestOlder = older.list.last else {
+            recent.remove(entry)
+            return entry.row
+        }
+        if record.index <= newestOlder.record.index {
+            removeOlder(entry)
+        } else {
+            recent.remove(entry)
+            removeOlder(newestOlder)
+            recent.insert(newestOlder)
         }
         return entry.row
     }
 
-    /// The oldest by log index. The head is never one that left.
-    var oldest: IdempotencyRecord? { head < order.count ? order[head].record : nil }
+    private mutating func removeOlder(_ entry: Entry) {
+        older.remove(entry)
+        changeShare(of: entry.record.principal) { $0.remove(entry) }
+    }
+
+    private mutating func changeShare(of principal: String, _ change: (inout Queue) -> Void) {
+        var share = shares.removeValue(forKey: principal) ?? Queue()
+        if let before = Rank(share) { ranks.remove { $0.precedes(before) } }
+        change(&share)
+        guard let after = Rank(share) else { return }
+        ranks.insert(after) { $0.precedes(after) }
+        shares[principal] = share
+    }
 }

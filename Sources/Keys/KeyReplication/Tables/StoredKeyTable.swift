@@ -11,12 +11,12 @@ struct StoredKeyTable: KeyTable {
 
     init(_ cache: ApplyCache) { self.cache = cache }
 
-    mutating func clock() -> Int64 { cache.clock }
+    mutating func clock() -> Int64 { cache.own.clock }
     mutating func setClock(_ now: Int64) {
         let bytes = Counter(value: now).bytes
-        rows.put(bytes, at: RowKey.single(.clock), before: cache.clockRow.map { .value($0) } ?? .absent)
-        cache.clock = now
-        cache.clockRow = bytes
+        rows.put(bytes, at: RowKey.single(.clock), before: cache.own.clockRow.map { .value($0) } ?? .absent)
+        cache.own.clock = now
+        cache.own.clockRow = bytes
     }
 
     mutating func featureLevel() -> UInt32 {
@@ -208,18 +208,20 @@ struct StoredKeyTable: KeyTable {
     // MARK: Idempotency
 
     mutating func idempotencyRecord(principal: String, key: [UInt8]) -> IdempotencyRecord? {
-        cache.idempotency.record(principal: principal, key: key)
+        cache.own.idempotency.record(principal: principal, key: key)
     }
-    mutating func idempotencyCount() -> Int { cache.idempotency.count }
-    mutating func oldestIdempotencyRecord() -> IdempotencyRecord? { cache.idempotency.oldest }
+    mutating func idempotencyCount() -> Int { cache.own.idempotency.count }
+    mutating func oldestIdempotencyRecord() -> IdempotencyRecord? { cache.own.idempotency.oldest }
+    var idempotencyLimit: Int { cache.own.idempotency.limit }
+    mutating func oldestRecordOfBusiestPrincipal() -> IdempotencyRecord? { cache.own.idempotency.oldestOfBusiest }
     mutating func put(_ record: IdempotencyRecord) {
         let bytes = row(of: record)
-        cache.idempotency.add(record, row: bytes)
+        cache.own.idempotency.add(record, row: bytes)
         // No other entry of the log has this index.
         rows.put(bytes, at: RowKey.number(.idempotency, record.index), before: .absent)
     }
     mutating func remove(_ record: IdempotencyRecord) {
-        let bytes = cache.idempotency.remove(record)
+        let bytes = cache.own.idempotency.remove(record)
         rows.delete(RowKey.number(.idempotency, record.index), before: bytes.map { .value($0) } ?? .unread)
     }
 

@@ -80,8 +80,11 @@ package struct RewrapPlanner: Sendable {
     /// What an item has besides its wrap, at most.
     private static let tenantOverhead = 96
     private static let versionOverhead = 40
-    /// Keys that are read at once: whoever encrypts waits for the view meanwhile.
+    /// Resources that are read at once: whoever encrypts waits for the view meanwhile.
     private static let page = 128
+    /// Keys that are decoded at once. Those that the batch has no room for are decoded again for the next one, so a
+    /// page is much shorter than a batch.
+    private static let keyPage = 16
 
     private mutating func move(
         _ key: TenantKey, of name: TenantName, isOutgoing: Bool, to epoch: EpochNumber, by wrapping: some KeyWrapping
@@ -108,7 +111,7 @@ package struct RewrapPlanner: Sendable {
     private mutating func moveVersions(
         of tenant: TenantName, to number: TenantKeyNumber, in view: KeyView, by wrapping: some KeyWrapping
     ) -> Bool {
-        let entries = view.keys(of: tenant, after: cursor, limit: Self.page)
+        let entries = view.keys(of: tenant, after: cursor, limit: Self.keyPage)
         for key in entries.map(\.key) {
             var moved: [Rewrap.Version] = []
             defer { if !moved.isEmpty { batch.append(.versions(key.id, moved)) } }
@@ -124,7 +127,7 @@ package struct RewrapPlanner: Sendable {
             }
             cursor = key.name
         }
-        return entries.count < Self.page
+        return entries.count < Self.keyPage
     }
 
     /// One page of a tenant's resources. True after the last one.

@@ -302,28 +302,13 @@ package final class KeyView: Sendable {
 
     /// Takes over a whole table. Readers keep the old rows until it is read.
     package func load(_ table: any TableReader, at position: LogPosition) {
-        var fresh = KeyViewState(resourceCatalog: resourceCatalog)
-        fresh.isLoading = true
-        do throws(StorageError) {
-            var after: [UInt8]?
-            while let first = try table.rows(withPrefix: [], after: after, limit: 1).first {
-                // A view has no use for the index of names, which is long, or for parts, which are large.
-                let kind = first.key.first.flatMap(RowKey.Kind.init(rawValue:))
-                if let kind, kind == .keyNames || kind == .resourcePart {
-                    after = max(RowBytes(first.key), RowBytes(RowKey.end(of: kind))).bytes
-                    continue
-                }
-                // A page stays within one kind, so that it never reads rows that are to be skipped.
-                let rest = try table.rows(withPrefix: Array(first.key.prefix(1)), after: first.key, limit: 1024)
-                for row in [first] + rest { fresh.take(row.key, row.value) }
-                after = (rest.last ?? first).key
-            }
-        } catch {
-            fresh.damage = "the table cannot be read"
-        }
-        fresh.finish(at: position)
-        // The old rows are freed outside the lock.
-        let loaded = fresh
-        withExtendedLifetime(state.withLock { exchange(&$0, with: loaded) }) {}
+        var loaded = KeyViewState(reading: table, at: position, resourceCatalog: resourceCatalog)
+        exchangeState(with: &loaded)
+    }
+
+    /// Takes over a whole table in constant time. The caller gets the old rows, and frees them outside the lock.
+    func exchangeState(with other: inout KeyViewState) {
+        let fresh = other
+        other = state.withLock { exchange(&$0, with: fresh) }
     }
 }

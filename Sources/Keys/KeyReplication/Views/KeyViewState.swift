@@ -1,6 +1,7 @@
 import Bytes
 import KeyModel
 import Raft
+import Storage
 
 /// What stands behind a `KeyView`'s lock. Keys and their usage are many, and stay bytes; all other rows are decoded.
 struct KeyViewState: Sendable {
@@ -32,6 +33,31 @@ struct KeyViewState: Sendable {
     private var policiesChanged = false
 
     init(resourceCatalog: ResourceCatalog) { resources = ResourceIndex(catalog: resourceCatalog) }
+
+    /// Reads a whole table, which takes seconds for a million keys.
+    init(reading table: any TableReader, at position: LogPosition, resourceCatalog: ResourceCatalog) {
+        self.init(resourceCatalog: resourceCatalog)
+        isLoading = true
+        do throws(StorageError) {
+            var after: [UInt8]?
+            while let first = try table.rows(withPrefix: [], after: after, limit: 1).first {
+                // A view has no use for the index of names or idempotency records, which are many, or for parts, which
+                // are large.
+                let kind = first.key.first.flatMap(RowKey.Kind.init(rawValue:))
+                if let kind, kind == .keyNames || kind == .idempotency || kind == .resourcePart {
+                    after = max(RowBytes(first.key), RowBytes(RowKey.end(of: kind))).bytes
+                    continue
+                }
+                // A page stays within one kind, so that it never reads rows that are to be skipped.
+                let rest = try table.rows(withPrefix: Array(first.key.prefix(1)), after: first.key, limit: 1024)
+                for row in [first] + rest { take(row.key, row.value) }
+                after = (rest.last ?? first).key
+            }
+        } catch {
+            damage = "the table cannot be read"
+        }
+        finish(at: position)
+    }
 
     mutating func key(_ id: KeyID) -> KeyEntry? {
         do {

@@ -76,4 +76,11 @@ package final class TrackedReplica: ReplicatedStateMachine {
         replica.didLoad(table, at: position)
         changed.stop()
     }
+
+    package func makeLoader() -> (any TableLoader)? { replica.makeLoader() }
+
+    package func didLoad(_ table: any TableReader, at position: LogPosition, readBy loader: any TableLoader) {
+        replica.didLoad(table, at: position, readBy: loader)
+        changed.stop()
+    }
 }

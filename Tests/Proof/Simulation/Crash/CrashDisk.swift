@@ -107,6 +107,8 @@ extension RocksDBStoreOptions {
         self.init()
         softReserve = 0
         settings = "\(disk.setting);max_file_opening_threads=1" + (logBytes.map { ";max_total_wal_size=\($0)" } ?? "")
+        // Rows are merged within a short run too.
+        settings += ";level0_file_num_compaction_trigger=4"
         files = disk
         // The room on the machine that simulates must change nothing.
         space = { _ in nil }

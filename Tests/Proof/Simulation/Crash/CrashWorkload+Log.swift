@@ -224,7 +224,9 @@ extension CrashWorkload {
     mutating func discard() throws {
         guard let id = pickTransfer({ _ in true }) else { return }
         expect(memory)
-        try running().discardStaged(id)
+        let store = try running()
+        try store.discardStaged(id)
+        try disk.waiting { () throws(StorageError) in try store.sweepNow() }
         acknowledge(synced: false)
         transfers[id] = nil
     }

@@ -188,7 +188,10 @@ extension CrashWorkload {
         after.removed.insert(id)
         expect(after)
         let store = try running()
-        try disk.waiting { () throws(StorageError) in try store.removeGroup(id) }
+        try disk.waiting { () throws(StorageError) in
+            try store.removeGroup(id)
+            try store.sweepNow()
+        }
         acknowledge(synced: true)
         transfers[id] = nil
     }

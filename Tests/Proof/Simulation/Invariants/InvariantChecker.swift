@@ -190,6 +190,10 @@ final class CheckedStateMachine: ReplicatedStateMachine {
     }
     func didCommit(_ changes: TableChanges, at position: LogPosition) { inner.didCommit(changes, at: position) }
     func didLoad(_ table: any TableReader, at position: LogPosition) { inner.didLoad(table, at: position) }
+    func makeLoader() -> (any TableLoader)? { inner.makeLoader() }
+    func didLoad(_ table: any TableReader, at position: LogPosition, readBy loader: any TableLoader) {
+        inner.didLoad(table, at: position, readBy: loader)
+    }
 }
 
 /// The third and fourth lock by the plan: which region may hold which group.

@@ -22,6 +22,7 @@ extension SimulatedFederation {
         case .snapshotInstalled(let group, let position):
             record(.local, node, about: group, "snapshot at \(position.index.rawValue) installed")
             self.events.note(.snapshotInstalled)
+            if plan.faults.contains(.backgroundWork) { checkViewAgainstRows(of: group, at: node) }
             checker.installed(group, position, digest: (try? node.disk.digest(of: group)) ?? [], by: node.replica)
         case .steppedAside(let group, let replica, _):
             record(.local, node, about: group, "steps aside for \(replica.label)")

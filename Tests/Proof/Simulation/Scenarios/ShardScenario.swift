@@ -184,6 +184,8 @@ struct ScriptedSettings {
     func configuration(of replica: ReplicaID, session: UInt64) -> ShardConfiguration {
         var configuration = ShardConfiguration(replica: replica, seed: replica.rawValue, session: session)
         configuration.quiesces = quiesces
+        // A script has no step for background work.
+        configuration.inlineSnapshotBytes = .max
         for (path, value) in changes { configuration[keyPath: path] = value }
         if let maxPendingProposals { configuration.maxPendingProposals = maxPendingProposals }
         return configuration

@@ -88,6 +88,11 @@ package struct Faults: OptionSet, Hashable, Sendable {
     package static let leases = Faults(rawValue: 1 << 54)
     /// With `resources`: callers begin and stop the schedules of secrets, and holders make their versions.
     package static let schedules = Faults(rawValue: 1 << 55)
+    /// Snapshots are read and removed groups swept as slowly as large ones, and broken transfers expire soon.
+    package static let backgroundWork = Faults(rawValue: 1 << 61)
+    /// One caller writes more than a placement has idempotency records for.
+    package static let floods = Faults(rawValue: 1 << 62)
+    package static let largeGroups: Faults = [.backgroundWork, .floods]
     /// What partners switch off: other writers of resources.
     static let notWithPartners: Faults = [.resources, .clusterRecords, .objects, .leases, .schedules]
     package static let disasters: Faults = [.recoveries, .restores, .returningDisks, .rivalOperators]
@@ -117,6 +122,7 @@ package struct Faults: OptionSet, Hashable, Sendable {
         (.rivalOperators, "rival-operators"), (.auditRecords, "audit-records"), (.approvals, "approvals"),
         (.resources, "resources"), (.clusterRecords, "cluster-records"),
         (.objects, "objects"), (.partners, "partners"), (.leases, "leases"), (.schedules, "schedules"),
+        (.backgroundWork, "background-work"), (.floods, "floods"),
     ]
 
     var elements: [Faults] { Self.names.map(\.fault).filter(contains) }

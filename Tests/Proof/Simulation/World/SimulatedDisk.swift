@@ -8,6 +8,7 @@ final class SimulatedDisk: NodeStore {
     /// Told of what reached the disk, whether or not anybody hears of it any more.
     var didAppend: ([GroupAppend]) -> Void = { _ in }
     var didApply: ([GroupApply]) -> Void = { _ in }
+    var didDiscard: () -> Void = {}
     /// Writes until the machine dies; nil while it lives on.
     var writesLeft: Int?
     /// Whether the write at which it dies is on disk.
@@ -28,10 +29,17 @@ final class SimulatedDisk: NodeStore {
     /// Groups that were ever removed from it.
     private(set) var removed: Set<GroupID> = []
 
+    /// How many removals this process knows of, and how many of them it has swept. Nil leaves that to the store, and a
+    /// store in memory needs no sweep.
+    private var removals: (known: Int, swept: Int)?
+
     init(_ backing: any SimulatedStore) {
         self.backing = backing
         store = backing.store
     }
+
+    /// From now on removed groups need a sweep as in a store with files, which repeats it after each start.
+    func requireSweeps() { removals = (known: removed.count, swept: 0) }
 
     func die() { isDead = true }
 
@@ -105,17 +113,29 @@ final class SimulatedDisk: NodeStore {
     }
     func removeGroup(_ group: GroupID) throws(StorageError) {
         removed.insert(group)
-        try write { () throws(StorageError) in
-            try backing.waiting { () throws(StorageError) in try store.removeGroup(group) }
+        removals?.known += 1
+        try write { () throws(StorageError) in try store.removeGroup(group) }
+    }
+    var isSwept: Bool { store.isSwept && !owesSweep }
+    private var owesSweep: Bool { removals.map { $0.swept < $0.known } ?? false }
+
+    func nextSweep() -> (any StoreSweep)? {
+        guard !isDead else { return nil }
+        let inner = store.nextSweep()
+        guard inner != nil || owesSweep else { return nil }
+        let known = removals?.known ?? 0
+        return SimulatedSweep { self.sweep(inner, removals: known) }
+    }
+
+    private func sweep(_ inner: (any StoreSweep)?, removals known: Int) {
+        guard !isDead else { return }
+        if let inner {
+            try? backing.waiting { () throws(StorageError) in try inner.run() }
+            backing.settle()
         }
+        if let swept = removals?.swept { removals?.swept = max(swept, known) }
     }
-    var isSwept: Bool { store.isSwept }
-    /// Only for a sweep that had to wait: other merges happen when the disk settles.
-    func updateCompaction() {
-        guard !isDead, !store.isSwept else { return }
-        try? backing.waiting { () throws(StorageError) in store.updateCompaction() }
-        backing.settle()
-    }
+
     func removeTombstone(of group: GroupID) throws(StorageError) {
         guard removed.contains(group) else { return try store.removeTombstone(of: group) }
         try write { () throws(StorageError) in try store.removeTombstone(of: group) }
@@ -166,9 +186,20 @@ final class SimulatedDisk: NodeStore {
         let staging = try backing.waiting { () throws(StorageError) in try store.stage(descriptor, for: group) }
         return SimulatedStaging(staging, on: backing)
     }
-    func discardStaged(_ group: GroupID) throws(StorageError) { try store.discardStaged(group) }
+    func staged(for group: GroupID) throws(StorageError) -> SnapshotDescriptor? { try store.staged(for: group) }
+    func discardStaged(_ group: GroupID) throws(StorageError) {
+        try store.discardStaged(group)
+        didDiscard()
+    }
     func refreshMark() throws(StorageError) { try write { () throws(StorageError) in try store.refreshMark() } }
     func close() {}
+}
+
+// SAFETY: a simulation has one thread.
+private struct SimulatedSweep: StoreSweep, @unchecked Sendable {
+    let body: () -> Void
+
+    func run() { body() }
 }
 
 /// A group's log on a disk whose bits may rot.
@@ -207,4 +238,5 @@ private final class SimulatedStaging: SnapshotStaging {
     var next: UInt64 { inner.next }
     func accept(_ chunk: SnapshotChunk) throws(StorageError) { try inner.accept(chunk) }
     func verify() throws(StorageError) { try backing.waiting { () throws(StorageError) in try inner.verify() } }
+    func table() throws(StorageError) -> any TableReader & Sendable { try inner.table() }
 }

@@ -59,6 +59,7 @@ extension SimulatedFederation {
         if plan.isReconfigured { beginReconfigurations() }
         if plan.faults.contains(.turnover) { operateKeys() }
         if plan.faults.contains(.approvals) { operateApprovals() }
+        if plan.hasFloods { operateFlood() }
         if plan.faults.contains(.resources) {
             operateResources()
             operateKeyDetails()

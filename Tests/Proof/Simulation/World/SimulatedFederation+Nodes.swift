@@ -36,6 +36,7 @@ extension SimulatedFederation {
                 store: node.storeID)
             do { try disk.initialize(identity) } catch { checker.fail("I2", "a new disk was refused: \(error)") }
         }
+        if plan.faults.contains(.backgroundWork) { disk.requireSweeps() }
         watch(node)
         node.outbox = SimulatedOutbox(disk: disk)
         node.outbox.inspect = { [unowned self, unowned node] in inspect($0, to: $1, from: node) }
@@ -79,6 +80,11 @@ extension SimulatedFederation {
         configuration.maxAppendBytes = plan.limits.append
         configuration.maxInflightAppends = plan.limits.inflight
         configuration.maxApplyBytes = plan.limits.apply
+        configuration.inlineSnapshotBytes = .max
+        if plan.faults.contains(.backgroundWork) {
+            configuration.inlineSnapshotBytes = 0
+            configuration.stagedSnapshotLifetime = 1_000_000_000
+        }
         if plan.faults.contains(.shortLogs) {
             configuration.logTrail = 12
             configuration.compactionStep = 8
@@ -114,7 +120,7 @@ extension SimulatedFederation {
             let auditor = plan.faults.contains(.auditRecords) ? SimulatedAuditor(of: group, at: node) : nil
             let replica = KeyReplica(
                 view: KeyView(resourceCatalog: ResourceHistory.catalog), highestFeatureLevel: level,
-                observer: auditor?.cursor, verifier: SymbolicVerifier())
+                observer: auditor?.cursor, verifier: SymbolicVerifier(), idempotencyLimit: plan.idempotencyLimit)
             node.holders.removeAll { $0.group == group }
             node.holders.append(SimulatedHolder(node, group: group, view: replica.view, auditor: auditor))
             inner = replica
@@ -154,6 +160,7 @@ extension SimulatedFederation {
                 checker.reached(append.group, log.lastIndex, append.hardState, by: replica)
             }
         }
+        node.disk.didDiscard = { [unowned self] in events.note(.transferDiscarded) }
         node.disk.didApply = { [checker, unowned self] applies in
             for apply in applies {
                 checker.applied(apply.group, apply.applied, on: replica)
@@ -288,6 +295,7 @@ extension SimulatedFederation {
         }
         for completion in turn.effects.completions { completion() }
         for dispatch in turn.effects.snapshots { begin(dispatch, from: node) }
+        for work in turn.effects.background { startInBackground(work, at: node) }
         for notice in turn.effects.notices { note(notice, at: node) }
         observe(node, core)
         if !node.writtenChanges.isEmpty { observeChanges(node) }

@@ -237,6 +237,7 @@ extension SimulatedFederation {
                 return (problem.0, "group \(work.group.rawValue): \(problem.1)")
             }
         }
+        if let leftover = leftoverOnDisk { return ("I83", leftover) }
         return nil
     }
 

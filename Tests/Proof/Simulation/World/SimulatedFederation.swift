@@ -44,6 +44,7 @@ package final class SimulatedFederation {
     var log = CallLog()
     var disaster = Disaster()
     var database = SimulatedDatabase()
+    var flood = Flood()
     /// Nil unless the federation shares keys with another one.
     weak var partnership: SimulatedPartnership?
 
@@ -184,6 +185,7 @@ package final class SimulatedFederation {
         checkRest(SimulationPlan.directory)
         events.note(.repeatedWithSameOutcome, checker.repeats)
         checkAuditRows()
+        checkRecordsAfterFlood()
         for client in clients { if let pending = client.pending { log.gaveUp(pending, client.number) } }
         for verdict in log.verdicts(in: checker.groups) {
             switch verdict {

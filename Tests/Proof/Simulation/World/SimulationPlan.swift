@@ -94,7 +94,7 @@ package struct SimulationPlan: Hashable, Sendable {
         let share = 1 + random.draw(below: 8)
         let drawnLater: Faults = [
             .clouds, .reconfigurations, .lifecycle, .disasters, .auditRecords, .approvals, .resources,
-            .clusterRecords, .objects, .partners, .leases, .schedules,
+            .clusterRecords, .objects, .partners, .leases, .schedules, .largeGroups,
         ]
         for (fault, _) in Faults.names where fault.isDisjoint(with: drawnLater) && random.draw(below: 8) < share {
             drawn.insert(fault)
@@ -105,6 +105,11 @@ package struct SimulationPlan: Hashable, Sendable {
         if random.draw(below: 3) == 0 { limits.inflight = 1 + random.draw(below: 3) }
         if random.draw(below: 3) == 0 { limits.apply = 1 }
         guard chosen == nil else { return }
+        drawLaterFaults(&random)
+        drawLargeGroups()
+    }
+
+    private mutating func drawLaterFaults(_ random: inout Randomness) {
         if random.draw(below: 2) == 0 {
             for fault in Faults.reconfigurations.elements where random.draw(below: 3) > 0 { faults.insert(fault) }
         }
@@ -119,6 +124,13 @@ package struct SimulationPlan: Hashable, Sendable {
         if faults.isDisjoint(with: [.resources, .objects]), random.draw(below: 5) == 0 { faults.insert(.partners) }
         if faults.contains(.resources), random.draw(below: 4) > 0 { faults.insert(.leases) }
         if faults.contains(.resources), random.draw(below: 4) > 0 { faults.insert(.schedules) }
+    }
+
+    /// From a source of its own, so that the choices before and after it stay as they are.
+    private mutating func drawLargeGroups() {
+        var random = Randomness(seed: seed ^ 0x1A26_E620_0B5E_ED01)
+        if random.draw(below: 2) == 0 { faults.insert(.backgroundWork) }
+        if admitsFloods { faults.insert(.floods) }
     }
 
     private mutating func drawDisaster(_ random: inout Randomness) {

@@ -155,6 +155,7 @@ package enum RareEvent: Int, Hashable, Sendable, CaseIterable {
     case publicationInterrupted, subscriptionDiverged, partnerWipeAttested
     case deliveryNotRecorded, receiptOpenAfterLease, copyWipedBySilence
     case approvedRequestRevoked, firstRequestRevoked, partnerRemovedUnderRequest, restoreUndidWipe
+    case snapshotReadInBackground, sweptInBackground, crashInBackgroundWork, transferDiscarded, floodOutlived
     case historyOrdered, historyUnknown
 
     package var name: String {

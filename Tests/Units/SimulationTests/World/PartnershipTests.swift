@@ -51,7 +51,9 @@ struct PartnershipTests {
     }
 
     @Test func `the partners pull until a destruction that the network has delayed is committed`() {
-        let result = SeedRun.result(of: SimulationPlan(seed: 876_966_684_112))
+        var plan = SimulationPlan(seed: 876_966_684_112)
+        plan.faults.subtract(.largeGroups)
+        let result = SeedRun.result(of: plan)
         #expect(result.violation == nil, "\(result.failure(commit: nil).joined(separator: "\n"))")
     }
 

@@ -38,7 +38,9 @@ struct SimulatedFederationTests {
     ]
 
     @Test func `the check of approvers counts the first items of a refused load`() {
-        let result = SeedRun.result(of: SimulationPlan(seed: 1142))
+        var plan = SimulationPlan(seed: 1142)
+        plan.faults.subtract(.largeGroups)
+        let result = SeedRun.result(of: plan)
         #expect(result.violation == nil, "\(String(describing: result.violation))")
     }
 
@@ -46,7 +48,7 @@ struct SimulatedFederationTests {
     func staysMended(seed: UInt64) {
         let later: Faults = [
             .reconfigurations, .lifecycle, .disasters, .auditRecords, .resources, .clusterRecords, .objects, .partners,
-            .leases, .schedules,
+            .leases, .schedules, .largeGroups,
         ]
         let result = SeedRun.result(of: seed, faults: SimulationPlan(seed: seed).faults.subtracting(later))
         #expect(result.violation == nil, "seed \(seed): \(String(describing: result.violation))")
@@ -72,7 +74,7 @@ struct SimulatedFederationTests {
         let result = SeedRun.result(
             of: 52955,
             faults: SimulationPlan(seed: 52955).faults.subtracting([
-                .auditRecords, .clouds, .clusterRecords, .objects, .partners,
+                .auditRecords, .clouds, .clusterRecords, .objects, .partners, .largeGroups,
             ]))
         #expect(result.violation == nil, "\(String(describing: result.violation))")
     }
@@ -84,7 +86,7 @@ struct SimulatedFederationTests {
 
     @Test("No disk is lost while it alone can tell a node where another one went") func lossAfterMove() {
         let faults = SimulationPlan(seed: 900_000_000_010).faults.subtracting([
-            .clouds, .clusterRecords, .objects, .partners,
+            .clouds, .clusterRecords, .objects, .partners, .largeGroups,
         ])
         let result = SeedRun.result(of: 900_000_000_010, faults: faults)
         #expect(result.violation == nil, "\(String(describing: result.violation))")
@@ -109,7 +111,7 @@ struct SimulatedFederationTests {
     /// Later faults would give these seeds another course than the one that showed the mistake.
     private static func resultWithoutClusters(of seed: UInt64) -> SimulationResult {
         var plan = SimulationPlan(seed: seed)
-        plan.faults.subtract([.clusterRecords, .objects, .partners, .leases, .schedules])
+        plan.faults.subtract([.clusterRecords, .objects, .partners, .leases, .schedules, .largeGroups])
         return SeedRun.result(of: plan)
     }
 
@@ -138,6 +140,11 @@ struct SimulatedFederationTests {
         ),
         (.mixedPrograms, [.refusalStoredAsSentence, .refusalStoredAsCode]),
         (.certificateChanges, [.connectionsReset]),
+        (
+            [.backgroundWork, .shortLogs, .crashes, .writeCrashes, .powerLoss, .partitions, .moves],
+            [.snapshotReadInBackground, .sweptInBackground, .crashInBackgroundWork, .transferDiscarded]
+        ),
+        ([.floods, .crashes, .shortLogs], [.floodOutlived]),
         ([.turnover, .upgrades], [.versionImported]),
         (
             [.lifecycle, .crashes, .wipes],
@@ -232,7 +239,7 @@ struct SimulatedFederationTests {
 
     @Test("With all faults together every rare event happens within few seeds") func rareEvents() {
         let everything = Faults.names.reduce(into: Faults()) { $0.insert($1.fault) }
-            .subtracting([.reconfigurations, .disasters, .partners, .leases, .schedules])
+            .subtracting([.reconfigurations, .disasters, .partners, .leases, .schedules, .largeGroups])
         var totals = SimulationTotals()
         for seed: UInt64 in 1...30 { totals.add(SeedRun.result(of: seed, faults: everything)) }
         // Among all faults a leader seldom lives long enough to find its disk slow.
