@@ -13,6 +13,7 @@ struct ClavigerBench: AsyncParsableCommand {
             CryptoCommand.self, WritesCommand.self, FailoverCommand.self, KillLoopCommand.self, HostileCommand.self,
             FairnessCommand.self, BalanceCommand.self, TurnoverCommand.self, RestoreCommand.self, IdleCommand.self,
             KeysCommand.self, GrowthCommand.self, CoresCommand.self, SecretsCommand.self, KMIPCommand.self,
+            SnapshotCommand.self,
         ])
 
     static func main() async { await Program(cleanUp: Cleanup.run).run(Self.self) }

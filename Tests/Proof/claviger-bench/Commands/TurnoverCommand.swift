@@ -39,42 +39,11 @@ struct TurnoverCommand: AsyncParsableCommand {
         }
     }
 
-    private struct Phase: Encodable {
-        let calls: Int
-        let p99Milliseconds: Double
-        let longestMilliseconds: Double
-        let errors: [String: Int]
-
-        init(_ counts: Tally.Counts) {
-            (calls, errors) = (counts.calls, counts.errors)
-            p99Milliseconds = (counts.microseconds(at: 99) / 1000).rounded(to: 1)
-            longestMilliseconds = (counts.microseconds(at: 100) / 1000).rounded(to: 1)
-        }
-
-        var cells: [String] {
-            ["\(calls)", "\(p99Milliseconds)", "\(longestMilliseconds)", "\(errors.values.reduce(0, +))"]
-        }
-    }
-
-    private struct Operation: Encodable {
-        let name: String
-        let without: Phase
-        let with: Phase
-
-        var addedMilliseconds: Double { (with.longestMilliseconds - without.longestMilliseconds).rounded(to: 1) }
-
-        static let titles = ["operation", "turnover", "calls", "p99 ms", "longest", "failed", "longer by"]
-
-        var rows: [[String]] {
-            [[name, "without"] + without.cells + ["-"], [name, "with"] + with.cells + ["\(addedMilliseconds)"]]
-        }
-    }
-
     private struct Results: Encodable {
         let keys: Int
         let tenants: Int
         var turnoverSeconds = 0.0
-        var operations: [Operation] = []
+        var operations: [Disturbance] = []
         /// Earlier ciphertexts, by holder.
         var opened: [String: Int] = [:]
     }
@@ -86,7 +55,8 @@ struct TurnoverCommand: AsyncParsableCommand {
         let results = try await measure(bench)
         await bench.close()
         try Report("turnover", started: started, machine: machine, results)
-            .emit(federation.output, titles: Operation.titles, rows: results.operations.flatMap(\.rows))
+            .emit(
+                federation.output, titles: Disturbance.titles(of: "turnover"), rows: results.operations.flatMap(\.rows))
         if federation.output == .table {
             let opened = results.opened.map { "\($1) at \($0)" }.sorted().joined(separator: ", ")
             try Console.say("\n\(keys) keys of \(tenants) tenants turned over in \(results.turnoverSeconds) s")
@@ -95,14 +65,7 @@ struct TurnoverCommand: AsyncParsableCommand {
         if let (node, count) = results.opened.first(where: { $1 != keys }) {
             throw BenchFailure("node \(node) does not open \(keys - count) earlier ciphertexts")
         }
-        for operation in results.operations {
-            if let (error, count) = operation.with.errors.first ?? operation.without.errors.first {
-                throw BenchFailure("\(count) calls of \(operation.name) failed with \(error)")
-            }
-            guard operation.addedMilliseconds <= 100 else {
-                throw BenchFailure("the turnover adds \(operation.addedMilliseconds) ms to a call of \(operation.name)")
-            }
-        }
+        for operation in results.operations { try operation.check(cause: "turnover") }
     }
 
     private func measure(_ bench: BenchFederation) async throws -> Results {
@@ -121,7 +84,7 @@ struct TurnoverCommand: AsyncParsableCommand {
         Progress.tell("load without a turnover")
         let without = try await generator.run(loads(on: population, seconds: max(1, results.turnoverSeconds))).counts
         results.operations = plain.indices.map {
-            Operation(name: plain[$0].0.name, without: Phase(without[$0]), with: Phase(with[$0]))
+            Disturbance(name: plain[$0].0.name, without: .init(without[$0]), with: .init(with[$0]))
         }
         // Every holder is asked: one that had no calls answers from the new wraps and not from its cache.
         for node in try await bench.holders() { results.opened[node.name] = try await population.opened(at: node) }
