@@ -505,7 +505,7 @@ let package = Package(
                 "Addressing", "Files", "Transport", "UnaryGRPC", "ClientAPI", "EtcdClient", "ProgramSupport",
                 "Topology", "Identity", "LocalDeployment", "FederationHarness", "Adversary", "TestSupport", nio,
                 nioPosix, protobuf, arguments, histogram, nioHPACK, nioHTTP2, nioSSL, "StrictJSON", "EtcdAPI",
-                "KMIPClient", "TTLV",
+                "KMIPClient", "TTLV", "Audit", "TraceContext",
             ]),
 
         // Tests, one target per module
@@ -624,7 +624,7 @@ let package = Package(
                 "Bytes", "Files", "Transport", "UnaryGRPC", "Raft", "KeyModel", "ClientAPI", "KeyCrypto", "Audit",
                 "Topology", "Identity", "Authority", "LocalDeployment", "Verification", "Storage", "KeyReplication",
                 "KubernetesKMS", "ClavigerClient", "FederationHarness", "Adversary", "TestSupport", nio, nioPosix,
-                protobuf, crypto,
+                protobuf, crypto, "TraceContext",
             ],
             exclude: ["interop"]),
         .testTarget(

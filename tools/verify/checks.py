@@ -48,6 +48,14 @@ def lease_ends(context: Context) -> str:
     return output.conclude(totals[0], is_good=int(totals[1]) > 0 and int(totals[2]) == 0)
 
 
+def audit_search(context: Context) -> str:
+    output = context.run([BUILD / "claviger-bench", "audit"])
+    key = output.require(r"one key +\d+ +(\S+)")
+    hour = output.require(r"one hour +\d+ +(\S+)")
+    # The benchmark has the limit, and its exit status says whether it was kept.
+    return output.conclude(f"in ten million records, one key {key[1]} s and one hour {hour[1]} s", is_good=True)
+
+
 def balance(context: Context) -> str:
     output = context.run([BUILD / "claviger-bench", "balance"])
     even = output.require(r"region +- +(\S+) +(\S+) +(\S+)")

@@ -40,6 +40,7 @@ STEPS: tuple[Step, ...] = (
     Step("kmip-clients", partial(checks.tests, stage="kmip-clients"), PAGES_TOO, needs=("deps-kmip",)),
     Step("databases", partial(checks.tests, stage="databases"), PAGES_TOO, needs=("deps-databases",)),
     Step("bench-leases", checks.lease_ends, PAGES_TOO, limit_minutes=20, needs=("deps-databases",)),
+    Step("bench-audit", checks.audit_search, CODE, limit_minutes=20),
     Step("bench-balance", checks.balance, CODE, limit_minutes=20),
     Step("seeds", partial(checks.new_seeds, count=500), CODE),
     Step("chaos-short", partial(chaos.play, set_name="short"), CODE, limit_minutes=20, needs=_CHAOS, parts="chaos "),

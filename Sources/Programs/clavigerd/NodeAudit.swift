@@ -47,9 +47,11 @@ extension MetricName {
     static let auditUnanchored = "claviger_audit_unanchored_seconds"
     /// How far back the loss of the node would take audit records along.
     static let auditUnexported = "claviger_audit_unexported_seconds"
+    /// How many audit records wait for the index that searches use.
+    static let auditIndexBacklog = "claviger_audit_index_backlog_records"
 }
 
-/// Serves a node's audit log to callers, and keeps it anchored and pruned.
+/// Serves a node's audit log to callers, and keeps it anchored, indexed and pruned.
 final class NodeAudit: Sendable {
 
     let service: AuditService
@@ -74,6 +76,9 @@ final class NodeAudit: Sendable {
         metrics.observe(MetricName.auditUnexported, help: "Age of the moment up to which audit records are exported.") {
             [service] in core.placements.all.compactMap { Self.unexportedTime(of: $0.name, by: service.exports) }
         }
+        metrics.observe(MetricName.auditIndexBacklog, help: "Audit records that wait for the search index.") {
+            [service] in service.indexBacklog.map { [MetricSample(Double($0))] } ?? []
+        }
     }
 
     var exports: ExportProgress { service.exports }
@@ -91,8 +96,10 @@ final class NodeAudit: Sendable {
 
     func run() async {
         async let warning: Void = warnOfLongerMinimums()
+        async let indexing: Void = service.keepIndexed()
         await anchorAndPrune()
         await warning
+        await indexing
     }
 
     /// Says once for each placement and minimum that it overrides `--audit-retention-days`.

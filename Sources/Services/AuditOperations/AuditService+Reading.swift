@@ -45,7 +45,9 @@ extension AuditService {
             let access = try await admit(query, call: &call)
             try query.filter.check()
             let last = core.audit.statistics.sequence
-            var page = try await archive.perform { try $0.page(for: query, last: last, visible: access.visible) }
+            var page = try await archive.perform { [index] in
+                try $0.page(for: query, last: last, visible: access.visible, by: index)
+            }
             page.isPartial = access.isPartial
             // An export of a part says nothing about whether the placement's records are kept elsewhere.
             if !page.isPartial { noteExport(of: page, for: query, by: context.principal) }
@@ -122,13 +124,15 @@ extension AuditService {
 }
 
 extension AuditArchive {
-    /// The most rows that are looked at for a page.
+    /// The most records of a page. A read without conditions also looks at no more rows than this.
     private static let maximumRows = 2000
     /// The bytes after which a page ends.
     private static let pageBytes = 512 * 1024
+    /// How long a read with conditions looks for records, while other readers wait.
+    private static let searchTime = Duration.milliseconds(100)
 
     fileprivate func page(
-        for query: AuditQuery, last: Int64, visible: AuditVisibility?
+        for query: AuditQuery, last: Int64, visible: AuditVisibility?, by index: AuditIndex
     ) throws(AuditError) -> AuditPage {
         let oldest = try oldest()
         let after = max(query.after, oldest.start.sequence)
@@ -136,23 +140,31 @@ extension AuditArchive {
         var page = AuditPage(
             next: query.newestFirst ? after : max(after, through), log: oldest.log, first: oldest.start.sequence + 1,
             last: last)
-        let found = try rows(after: after, through: through, limit: Self.maximumRows, newestFirst: query.newestFirst)
+        var search = RowSearch(query.filter, after: after, through: through)
+        search.newestFirst = query.newestFirst
+        let hasConditions = !search.conditions.isEmpty
+        if hasConditions { search.deadline = ContinuousClock.now + Self.searchTime }
+        let placement = Array(query.placement.utf8)
+        let limit = query.limit > 0 ? min(query.limit, Self.maximumRows) : Self.maximumRows
+        var rows = 0
         var bytes = 0
-        for (index, row) in found.enumerated() {
+        let progress = try index.search(search) { row, fields in
+            rows += 1
             // A damaged row goes out only where it is certain whose it is; a verifier misses it.
-            if row.subject?.placement == query.placement, let record = row.record, query.filter.matches(record),
-                visible?.shows(record) ?? true
-            {
-                page.records.append(row)
-                bytes += row.bytes.count
+            if fields.placement.elementsEqual(placement) {
+                let stored = StoredRecord(sequence: row.sequence, bytes: Array(row.record), hash: Array(row.hash))
+                if let record = stored.record, query.filter.matches(record), visible?.shows(record) ?? true {
+                    page.records.append(stored)
+                    bytes += stored.bytes.count
+                }
             }
-            let isFull = query.limit > 0 && page.records.count == query.limit
-            let isAtPageLimit = bytes >= Self.pageBytes || index + 1 == Self.maximumRows
-            guard isFull || isAtPageLimit else { continue }
-            page.next = query.newestFirst ? row.sequence - 1 : row.sequence
-            page.hasMore = query.newestFirst ? page.next > after : page.next < through
-            break
+            // With conditions, counting hidden rows would let the page's end tell the caller where one of them is.
+            let isAtRowLimit = !hasConditions && rows == Self.maximumRows
+            return page.records.count < limit && bytes < Self.pageBytes && !isAtRowLimit
         }
+        guard let reached = progress.stoppedAt else { return page }
+        page.next = query.newestFirst ? reached - 1 : reached
+        page.hasMore = query.newestFirst ? page.next > after : page.next < through
         return page
     }
 }

@@ -28,6 +28,8 @@ package final class AuditService: Sendable {
     package let exports = ExportProgress()
     let core: NodeCore
     let archive: AuditArchive
+    /// Used only inside `archive.perform`, which runs one read or prune at a time.
+    let index: AuditIndex
     let continuations = Mutex(ReadContinuations())
     /// The placement that this node has left and that last kept a file from the schedule, with when it was asked.
     let formerKeeper = Mutex<(keeper: AuditKeeper, askedAt: ContinuousClock.Instant)?>(nil)
@@ -38,6 +40,7 @@ package final class AuditService: Sendable {
     package init(core: NodeCore, directory: String, key: HybridSigningKey) {
         self.core = core
         archive = AuditArchive(directory: directory)
+        index = AuditIndex(directory: directory)
         anchoring = Mutex(AuditAnchoring(core: core, archive: archive, key: key))
     }
 

@@ -61,6 +61,9 @@ package final class SQLiteStatement {
         while try step() {}
     }
 
+    /// Leaves the current row, so that the statement takes new values and runs again.
+    package func reset() { sqlite3_reset(handle) }
+
     private func failure(_ result: Int32) -> SQLiteError {
         SQLiteError(result: result, of: sqlite3_db_handle(handle), sql: sqlite3_sql(handle).map { String(cString: $0) })
     }

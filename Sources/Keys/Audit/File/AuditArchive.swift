@@ -88,6 +88,7 @@ package struct AuditArchive: Sendable {
     package func remove(_ file: File) throws(AuditError) {
         let path = directory.path(first: file.start.sequence + 1)
         guard file.last != nil, try oldest() == file else { throw .cannotOpen(path: path, reason: "it may not go") }
+        directory.removeIndex(first: file.start.sequence + 1)
         directory.remove(path)
         guard try oldest() != file else { throw .cannotOpen(path: path, reason: "it cannot be removed") }
         try directory.sync()

@@ -22,8 +22,34 @@ struct AuditDirectory: Sendable {
         return "\(path)/audit-\(String(repeating: "0", count: max(0, 20 - digits.utf8.count)))\(digits).sqlite"
     }
 
+    /// A file with the numbers that its records can have.
+    struct Span {
+        let path: String
+        let first: Int64
+        let last: Int64
+        let isOpen: Bool
+    }
+
+    /// The path of that file's index. It begins like the file's own, so whoever moves the side files moves it too.
+    func indexPath(first: Int64) -> String { path(first: first) + Self.indexSuffix }
+
     /// All files in the order of their records.
-    func files() throws(AuditError) -> [File] {
+    func files() throws(AuditError) -> [File] { try files(endingIn: ".sqlite") }
+
+    /// All index files in the order of their records.
+    func indexFiles() throws(AuditError) -> [File] { try files(endingIn: ".sqlite" + Self.indexSuffix) }
+
+    /// All files in the order of their records. The open one counts as ending with the record `last`.
+    func spans(through last: Int64) throws(AuditError) -> [Span] {
+        let all = try files()
+        return all.indices.map { position in
+            let isOpen = position == all.count - 1
+            let end = isOpen ? last : all[position + 1].first - 1
+            return Span(path: all[position].path, first: all[position].first, last: end, isOpen: isOpen)
+        }
+    }
+
+    private func files(endingIn suffix: String) throws(AuditError) -> [File] {
         guard let directory = opendir(path) else { throw .cannotOpen(path: path, reason: Self.text(of: errno)) }
         defer { closedir(directory) }
         var files: [File] = []
@@ -31,8 +57,8 @@ struct AuditDirectory: Sendable {
             let name = withUnsafeBytes(of: entry.pointee.d_name) { bytes in
                 String(decoding: bytes.prefix { $0 != 0 }, as: UTF8.self)
             }
-            guard name.hasPrefix("audit-"), name.hasSuffix(".sqlite") else { continue }
-            let digits = name.dropFirst(6).dropLast(7)
+            guard name.hasPrefix("audit-"), name.hasSuffix(suffix) else { continue }
+            let digits = name.dropFirst(6).dropLast(suffix.count)
             guard digits.utf8.count == 20, let first = Int64(digits), first > 0 else { continue }
             files.append(File(path: "\(path)/\(name)", first: first))
         }
@@ -51,6 +77,9 @@ struct AuditDirectory: Sendable {
         for suffix in [""] + Self.sideFiles { _ = system.remove(file + suffix) }
     }
 
+    /// Removes the index of the file that begins with this record.
+    func removeIndex(first: Int64) { remove(indexPath(first: first)) }
+
     /// Makes new names in the directory durable.
     func sync() throws(AuditError) {
         let code = system.syncDirectory(path)
@@ -64,6 +93,7 @@ struct AuditDirectory: Sendable {
 
     /// What SQLite puts beside a file.
     private static let sideFiles = ["-wal", "-shm", "-journal"]
+    private static let indexSuffix = "-index"
 
     /// Bytes that this user may still write on the disk below, as far as disk and quotas go. Nil where the kernel does
     /// not say.

@@ -52,9 +52,10 @@ package struct AuditFilter: Hashable, Sendable {
             values.isEmpty || values.contains(field.value(in: record))
         }
         guard hasListedValues else { return false }
-        return [
-            (action, record.action), (principal, record.principal), (tenant, record.tenant), (keyName, record.keyName),
-            (outcome, record.outcome.rawValue), (requestID, record.requestID),
-        ].allSatisfy { $0.isEmpty || $0 == $1 }
+        return Self.admits(action, record.action) && Self.admits(principal, record.principal)
+            && Self.admits(tenant, record.tenant) && Self.admits(keyName, record.keyName)
+            && Self.admits(outcome, record.outcome.rawValue) && Self.admits(requestID, record.requestID)
     }
+
+    private static func admits(_ wanted: String, _ found: String) -> Bool { wanted.isEmpty || wanted == found }
 }

@@ -128,7 +128,11 @@ extension ByteReader<[UInt8]> {
     }
 
     fileprivate mutating func text() throws(Malformed) -> String {
-        guard let text = String(validating: try limitedField(), as: UTF8.self) else { throw Malformed() }
+        // Without a copy of the bytes, because a search decodes each record that it shows.
+        let count = Int(try number(UInt16.self))
+        guard count <= AuditRecordCodec.textLimit, let utf8 = slice(count),
+            let text = String(validating: utf8, as: UTF8.self)
+        else { throw Malformed() }
         return text
     }
 }

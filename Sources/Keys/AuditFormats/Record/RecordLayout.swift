@@ -45,7 +45,7 @@ package struct RecordLayout {
 }
 
 /// Steps over fields. Every step answers nil or false where too few bytes are left.
-private struct FieldCursor {
+struct FieldCursor {
     let bytes: UnsafeRawBufferPointer
     var offset = 0
     /// The bits that are set in any byte of the skipped texts.
