@@ -73,13 +73,14 @@ class Connection:
     def close(self) -> None:
         self._channel.close()
 
-    def call(self, name: str, request_id: str, request: dict[str, Any] | bytes) -> Answer:
+    def call(self, name: str, request_id: str, request: dict[str, Any] | bytes, *, trace: str = "") -> Answer:
         """Sends a request of these fields, or these very bytes."""
         method = methods(self._protos)[name]
         body = request if isinstance(request, bytes) else method.request(**request).SerializeToString()
         send = self._channel.unary_unary(method.path, response_deserializer=method.response.FromString)
+        metadata = [("claviger-request-id", request_id), *([("traceparent", trace)] if trace else [])]
         try:
-            return Answer("ok", send(body, metadata=[("claviger-request-id", request_id)], timeout=PATIENCE_SECONDS))
+            return Answer("ok", send(body, metadata=metadata, timeout=PATIENCE_SECONDS))
         except grpc.RpcError as error:
             return Answer(
                 dict(error.trailing_metadata()).get("claviger-code", str(error.code())), None, error.details()

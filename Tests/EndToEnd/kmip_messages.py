@@ -45,7 +45,8 @@ Tag = _numbers(
     Extractable=122 Attributes=125 CommonAttributes=126 PrivateKeyAttributes=127 PublicKeyAttributes=128
     ServerVersion=12f ProductName=131 ClusterInfo=134 AttributeReference=13b CurrentAttribute=13c NewAttribute=13d
     Ephemeral=154 OriginalCreationDate=bc RNGParameters=d9 RNGAlgorithm=da RandomNumberGenerator=de AlwaysSensitive=121
-    NeverExtractable=123 ShortUniqueIdentifier=136 ProtectionStorageMask=15e ProtectionStorageMasks=15f""",
+    NeverExtractable=123 ShortUniqueIdentifier=136 ProtectionStorageMask=15e ProtectionStorageMasks=15f
+    ClientCorrelationValue=105""",
 )
 Operation = _numbers(
     "Operation",

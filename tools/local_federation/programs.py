@@ -30,12 +30,12 @@ class Programs:
     def environment(self) -> dict[str, str]:
         """Returns an environment with these programs first on PATH.
 
-        It lacks the variables that would lead a program to a proxy, or to the user's own federation or etcd.
+        It lacks the variables that would lead a program to a proxy, or to the user's own federation, etcd or trace.
         """
         environment = {
             name: value
             for name, value in os.environ.items()
-            if not name.startswith(("CLAVIGER_", "ETCD_")) and not name.lower().endswith("_proxy")
+            if not name.startswith(("CLAVIGER_", "ETCD_", "TRACEPARENT")) and not name.lower().endswith("_proxy")
         }
         environment["PATH"] = os.pathsep.join([str(self.folder), *os.get_exec_path()])
         return environment

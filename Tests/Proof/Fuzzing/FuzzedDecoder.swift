@@ -96,7 +96,7 @@ extension FuzzedDecoder {
         + TokenDecoders.all
         + DocumentDecoders.all + NetworkDecoders.all + RequestDecoders.all + BackupDecoders.all + KeyFormatDecoders.all
         + StreamDecoders.all + AWSDecoders.all + VaultDecoders.all + KubernetesDecoders.all + TTLVDecoders.all
-        + KMIPDecoders.all
+        + KMIPDecoders.all + TraceDecoders.all
 
     /// The decoder of this name, those that are wrong on purpose among them.
     package static func named(_ name: String) -> FuzzedDecoder? { (all + mistaken).first { $0.name == name } }

@@ -1,3 +1,4 @@
+import Audit
 import ClavigerClient
 import Glibc
 import Identity
@@ -5,6 +6,7 @@ import LocalDeployment
 import TestSupport
 import Testing
 import Topology
+import TraceContext
 
 /// What programs of others see: the library, as a package gets it, at a whole federation.
 @Suite(.serialized, .enabled(if: Programs.areBuilt, Programs.absence), .timeLimit(.minutes(3)))
@@ -59,12 +61,14 @@ struct KeyClientTests {
         }
     }
 
-    @Test("Each item of a batch has its own end")
+    @Test("Each item of a batch has its own end, and the trace of its call")
     func batches() async throws {
         try await TestFederation.run { federation, _ in
             let keys = try await client(of: federation)
             let items = (0..<3).map { BatchItem([UInt8($0)], context: ["row": "\($0)"]) }
-            let sealed = try await keys.encryptBatch(items, key: TestFederation.key).map { try $0.get() }
+            let sealed = try await KeyClient.withTraceParent(TraceParent.example) {
+                try await keys.encryptBatch(items, key: TestFederation.key).map { try $0.get() }
+            }
             // The last one comes with the context of another row.
             let opened = try await keys.decryptBatch(
                 zip(sealed, ["0", "1", "1"]).map { BatchItem($0, context: ["row": $1]) })
@@ -75,6 +79,12 @@ struct KeyClientTests {
             let misnamed = try await keys.decryptBatch(sealed.map { BatchItem($0) }, key: "nowhere/acme/orders")
             #expect(misnamed.count == sealed.count)
             for result in misnamed { #expect(throws: ClientError(.ciphertextRejected, "")) { _ = try result.get() } }
+            // Each item has the trace of its call, and the calls after the body have none.
+            let records = try ["eu-west", "eu-central", "eu-north"].flatMap {
+                try AuditReader.tail(directory: "\(federation.files($0).dataPath)/audit", limit: 1000).map(\.record)
+            }
+            let traced = records.filter { $0.traceParent?.text == TraceParent.example }.map(\.action)
+            #expect(traced.count >= items.count && Set(traced) == ["encrypt"])
             await keys.close()
         }
     }
