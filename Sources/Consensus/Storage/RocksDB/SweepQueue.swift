@@ -52,7 +52,7 @@ extension Leftover.KeyRange {
     }
 }
 
-/// What waits for a sweep, in the order of its deletion. Every handle adds to it, and one sweep at a time takes from it.
+/// What waits for a sweep, in the order of its deletion. Every handle adds to it. One sweep at a time takes from it.
 final class SweepQueue: Sendable {
     private struct State {
         var leftovers: [Leftover] = []

@@ -11,7 +11,7 @@ struct Flood {
 }
 
 extension SimulationPlan {
-    /// Other operators count on their feature level or on old records, and narrow limits would take minutes for a flood.
+    /// Other operators count on their feature level or on old records. Narrow limits would take minutes for a flood.
     var admitsFloods: Bool {
         let others: Faults = [
             .reconfigurations, .disasters, .lifecycle, .auditRecords, .approvals, .resources, .partners, .mixedPrograms,
