@@ -42,7 +42,7 @@ def test_a_log_of_the_former_release_gets_an_index_that_changes_no_answer(progra
             federation.start(NODE)
 
         def answers() -> list[list[int]]:
-            searches = ["--key rare --action encrypt", "--request-id batch-3", "--key busy --action encrypt --since 1d"]
+            searches = ["--key rare --action encrypt", "--request-id batch-3", "--key busy --action encrypt --since 2h"]
             found = [search(federation, "eu", "--node", NODE, *line.split()) for line in searches]
             return [[record["sequence"] for record in records] for records in found]
 
