@@ -121,6 +121,7 @@ let package = Package(
         .target(name: "KeyFormats", dependencies: ["Bytes", "Files", "KeyCrypto", asn1]),
         .target(name: "DatabasePasswords", dependencies: ["Bytes", "COpenSSL", crypto]),
         .target(name: "StreamEncryption", dependencies: ["Bytes", "Files", crypto]),
+        .target(name: "DataKeyCaching"),
         .target(
             name: "AuditFormats",
             dependencies: [
@@ -403,7 +404,15 @@ let package = Package(
             name: "ClavigerClient",
             dependencies: [
                 "Addressing", "Transport", "ClientAPI", "ClientSigning", "StreamEncryption", nio, "TraceContext",
+                "DataKeyCaching",
             ]),
+        .target(
+            name: "CacheSidecar",
+            dependencies: [
+                "Addressing", "ClavigerClient", "ClientAPI", "MetricsPort", "Telemetry", "TraceContext", "Transport",
+                "UnaryGRPC", logging, nio, nioPosix, protobuf,
+            ],
+            exclude: ["Protos"]),
 
         .target(
             name: "FederationHarness",
@@ -467,7 +476,7 @@ let package = Package(
         .executableTarget(
             name: "claviger",
             dependencies: [
-                "Administration", "ConsoleServer", "PKCS11Daemon",
+                "Administration", "ConsoleServer", "PKCS11Daemon", "CacheSidecar",
                 "KubernetesSetup", "KubernetesKMS", "KubernetesRewrite", "KubernetesStorage",
                 "Bytes", "Addressing", "Files", "Transport", "UnaryGRPC", "ClientAPI", "ProgramSupport", "Topology",
                 "Identity", "Authority", "LocalDeployment", "Verification", "Sovereignty", "Telemetry", "Enrollment",
@@ -678,7 +687,7 @@ let rooms: KeyValuePairs = [
     "Sources/Consensus": ["CRocksDB", "Cluster", "Peering", "Raft", "Storage", "Wire"],
     "Sources/Keys": [
         "Audit", "AuditFormats", "Backup", "CGFShare", "Compliance", "COpenSSL", "CPKCS11", "KeyCrypto", "KeyModel",
-        "KeyFormats", "KeyReplication", "Sealing", "StreamEncryption", "DatabasePasswords",
+        "KeyFormats", "KeyReplication", "Sealing", "StreamEncryption", "DatabasePasswords", "DataKeyCaching",
     ],
     "Sources/Services": [
         "DrillOperations",
@@ -692,7 +701,7 @@ let rooms: KeyValuePairs = [
         "ClavigerClient", "ClientAPI", "Enrollment", "KubernetesKMS", "NodeEndpoints", "SealControl", "Signer",
         "ClientSigning", "Serving", "AWSKMS", "FailoverProxy", "HTTPEndpoints", "HTTPFormats", "VaultAPI",
         "VaultMigration",
-        "KMIP", "DatabaseDrivers", "DatabaseServing",
+        "KMIP", "DatabaseDrivers", "DatabaseServing", "CacheSidecar",
     ],
     "Sources/Programs": ["claviger", "claviger-database", "claviger-kms-plugin", "clavigerd"],
     "Tests/Harness": ["EtcdClient", "FederationHarness", "InMemoryTables", "TestSupport"],

@@ -20,45 +20,41 @@ package struct StreamCipher: Sendable {
     private var offset: UInt64
     private var hasEnded = false
 
-    /// Begins a new stream. The caller writes `header.bytes` before the segments.
+    /// Begins a new stream. The caller writes `header.bytes` before the segments. `associatedData` is not part of the
+    /// stream, and a reader must bring it again.
     package init(
-        encryptingWith dataKey: Data, wrappedDataKey: [UInt8], segmentSize: Int = StreamHeader.defaultSegmentSize
+        encryptingWith dataKey: Data, wrappedDataKey: [UInt8], segmentSize: Int = StreamHeader.defaultSegmentSize,
+        associatedData: [UInt8] = []
     ) throws(StreamError) {
         var generator = SystemRandomNumberGenerator()
         try self.init(
-            encryptingWith: dataKey, wrappedDataKey: wrappedDataKey, segmentSize: segmentSize, using: &generator)
+            encryptingWith: dataKey, wrappedDataKey: wrappedDataKey, segmentSize: segmentSize,
+            associatedData: associatedData, using: &generator)
     }
 
     /// Begins a new stream with the salt and nonces that `generator` yields. Only tests pass a predictable one.
     package init(
-        encryptingWith dataKey: Data, wrappedDataKey: [UInt8], segmentSize: Int,
+        encryptingWith dataKey: Data, wrappedDataKey: [UInt8], segmentSize: Int, associatedData: [UInt8] = [],
         using generator: inout some RandomNumberGenerator
     ) throws(StreamError) {
-        guard StreamHeader.segmentSizes.contains(segmentSize),
-            StreamHeader.wrappedDataKeySizes.contains(wrappedDataKey.count)
-        else { throw .invalidHeader }
-        var random: [UInt8] = []
-        while random.count < StreamHeader.saltSize + StreamHeader.noncePrefixSize {
-            random.append(bigEndian: generator.next() as UInt64)
-        }
-        let header = StreamHeader(
-            segmentSize: segmentSize, wrappedDataKey: wrappedDataKey,
-            salt: Array(random.prefix(StreamHeader.saltSize)),
-            noncePrefix: Array(random.suffix(StreamHeader.noncePrefixSize)))
-        try self.init(header: header, dataKey: dataKey, isEncrypting: true)
+        let header = try StreamHeader(drawingFor: wrappedDataKey, segmentSize: segmentSize, using: &generator)
+        try self.init(
+            header: header, dataKey: SymmetricKey(data: dataKey), associatedData: associatedData, isEncrypting: true)
     }
 
     /// Begins to read the segments behind `header`, with the plaintext of its wrapped data key.
-    package init(decrypting header: StreamHeader, dataKey: Data) throws(StreamError) {
-        try self.init(header: header, dataKey: dataKey, isEncrypting: false)
+    package init(decrypting header: StreamHeader, dataKey: Data, associatedData: [UInt8] = []) throws(StreamError) {
+        try self.init(
+            header: header, dataKey: SymmetricKey(data: dataKey), associatedData: associatedData, isEncrypting: false)
     }
 
-    private init(header: StreamHeader, dataKey: Data, isEncrypting: Bool) throws(StreamError) {
-        guard dataKey.count == Self.keySize else { throw .invalidDataKey }
+    init(header: StreamHeader, dataKey: SymmetricKey, associatedData: [UInt8], isEncrypting: Bool) throws(StreamError) {
+        guard dataKey.bitCount == 8 * Self.keySize else { throw .invalidDataKey }
         self.header = header
         self.isEncrypting = isEncrypting
+        // The envelope states its own length, so no byte can pass between it and the caller's data.
         key = HKDF<SHA256>.deriveKey(
-            inputKeyMaterial: SymmetricKey(data: dataKey), salt: header.salt, info: header.envelope,
+            inputKeyMaterial: dataKey, salt: header.salt, info: header.envelope + associatedData,
             outputByteCount: Self.keySize)
         offset = UInt64(header.bytes.count)
     }

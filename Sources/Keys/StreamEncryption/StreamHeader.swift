@@ -36,7 +36,7 @@ package struct StreamHeader: Hashable, Sendable {
     let salt: [UInt8]
     let noncePrefix: [UInt8]
 
-    /// The associated data of the stream.
+    /// The associated data of the stream begins with these bytes.
     var envelope: [UInt8] {
         var bytes = Self.magic
         bytes.append(Self.format)
@@ -68,5 +68,23 @@ package struct StreamHeader: Hashable, Sendable {
         return .complete(
             StreamHeader(
                 segmentSize: Int(segmentSize), wrappedDataKey: wrappedDataKey, salt: salt, noncePrefix: noncePrefix))
+    }
+}
+
+extension StreamHeader {
+    /// The header of a new stream, with the salt and nonces that `generator` yields.
+    init(drawingFor wrappedDataKey: [UInt8], segmentSize: Int, using generator: inout some RandomNumberGenerator)
+        throws(StreamError)
+    {
+        guard Self.segmentSizes.contains(segmentSize), Self.wrappedDataKeySizes.contains(wrappedDataKey.count) else {
+            throw .invalidHeader
+        }
+        var random: [UInt8] = []
+        while random.count < Self.saltSize + Self.noncePrefixSize {
+            random.append(bigEndian: generator.next() as UInt64)
+        }
+        self.init(
+            segmentSize: segmentSize, wrappedDataKey: wrappedDataKey, salt: Array(random.prefix(Self.saltSize)),
+            noncePrefix: Array(random.suffix(Self.noncePrefixSize)))
     }
 }

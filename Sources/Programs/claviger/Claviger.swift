@@ -22,7 +22,7 @@ struct Claviger: AsyncParsableCommand {
             KMIPCommand.self, LeaseCommand.self, DatabaseCommand.self,
             PartnerCommand.self, PublicationCommand.self, SubscriptionCommand.self,
             NodeCommand.self, SealCommand.self, LeadershipCommand.self, DoctorCommand.self, DrillCommand.self,
-            PKCS11Command.self,
+            PKCS11Command.self, CacheCommand.self,
             BackupCommand.self, CustodianCommand.self, RestoreCommand.self,
             AuditCommand.self, ReportCommand.self,
             ProtosetCommand.self, DemoCommand.self,

@@ -17,7 +17,13 @@ extension CryptoCommands {
         @Flag(help: "Encrypts input of any size on this machine, under a new data key.")
         var stream = false
 
+        @Option(help: ArgumentHelp("With --stream: a text that decrypt must bring again.", valueName: "text"))
+        var associatedData: String?
+
         func validate() throws {
+            if associatedData != nil, !stream {
+                throw ValidationError("--associated-data requires --stream; bind other ciphertexts with --context")
+            }
             if stream, rsa.oaep {
                 throw ValidationError("--stream requires an aes-256 key, so it cannot be combined with --oaep")
             }
@@ -44,7 +50,9 @@ extension CryptoCommands {
             let dataKey = try await key.federation.use {
                 try await $0.dataKey(reference, length: UInt32(StreamCipher.keySize))
             }
-            let cipher = try StreamCipher(encryptingWith: dataKey.plaintext, wrappedDataKey: Array(dataKey.ciphertext))
+            let cipher = try StreamCipher(
+                encryptingWith: dataKey.plaintext, wrappedDataKey: Array(dataKey.ciphertext),
+                associatedData: Array((associatedData ?? "").utf8))
             try output.deliverStream(by: cipher, activity: "encrypting")
         }
     }
@@ -52,7 +60,7 @@ extension CryptoCommands {
     struct Decrypt: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             abstract: "Decrypts standard input to standard output. Both are raw bytes.",
-            discussion: "The command detects the output of 'encrypt --stream' automatically.")
+            discussion: "The command detects the output of 'encrypt --stream' and of a cache automatically.")
 
         @OptionGroup var federation: FederationOptions
 
@@ -70,8 +78,14 @@ extension CryptoCommands {
         @Flag(help: "Refuses input that is not from 'encrypt --stream'.")
         var stream = false
 
+        @Option(help: ArgumentHelp("The associated data of a stream or of a sealed message.", valueName: "text"))
+        var associatedData: String?
+
         func validate() throws {
             if rsa.oaep, name == nil { throw ValidationError("--oaep requires the key's name") }
+            if rsa.oaep, associatedData != nil {
+                throw ValidationError("--associated-data is for streams, so it cannot be combined with --oaep")
+            }
             if !rsa.oaep, use.version != nil {
                 throw ValidationError("--version requires --oaep, because other ciphertexts name their own version")
             }
@@ -85,12 +99,12 @@ extension CryptoCommands {
             if rsa.oaep { return try output.deliver(await decrypt(Input.oaepCiphertext())) }
             switch try Input.ciphertextOrStream() {
             case .ciphertext(let ciphertext):
-                if stream { throw ClientError(StreamError.notAStream) }
+                if stream || associatedData != nil { throw ClientError(StreamError.notAStream) }
                 try output.deliver(await decrypt(ciphertext))
             case .stream(let header):
                 try output.requireFitForStream()
                 let dataKey = try await decrypt(header.wrappedDataKey)
-                try output.deliverStream(by: Self.cipher(for: header, dataKey: dataKey), activity: "decrypting")
+                try output.deliverStream(by: cipher(for: header, dataKey: dataKey), activity: "decrypting")
             }
         }
 
@@ -118,9 +132,10 @@ extension CryptoCommands {
             }
         }
 
-        private static func cipher(for header: StreamHeader, dataKey: Data) throws(ClientError) -> StreamCipher {
+        private func cipher(for header: StreamHeader, dataKey: Data) throws(ClientError) -> StreamCipher {
             do {
-                return try StreamCipher(decrypting: header, dataKey: dataKey)
+                let bound = Array((associatedData ?? "").utf8)
+                return try StreamCipher(decrypting: header, dataKey: dataKey, associatedData: bound)
             } catch {
                 throw ClientError(error)
             }

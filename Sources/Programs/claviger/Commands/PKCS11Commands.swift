@@ -88,8 +88,7 @@ struct PKCS11Command: ParsableCommand {
             let settings = try settings()
             let pin = try pin()
             warnOfOpenPINFile()
-            let place = UnixSocketOptions(path: UnixSocketOptions(path: absoluteSocket).resolvedPath)
-            do { try place.checkPlace() } catch { throw CommandFailure("--socket: \(error.message)") }
+            let place = try UnixSocketOptions(option: socket)
             try await federation.client(preferredRegions: region, jurisdictions: jurisdiction).use { client in
                 try await checkAccess(to: settings.tenant, by: client, logger: logger)
                 await warnOfUnknownRegions(client)
@@ -145,12 +144,6 @@ struct PKCS11Command: ParsableCommand {
         private func warnOfOpenPINFile() {
             guard let mode = PrivateFile.permissions(of: pinFile), mode & S_IROTH != 0 else { return }
             Console.complain("warning: the mode of \(pinFile) lets everybody read the PIN: use `chmod o-r`")
-        }
-
-        private var absoluteSocket: String {
-            guard !socket.hasPrefix("/"), let folder = getcwd(nil, 0) else { return socket }
-            defer { free(folder) }
-            return String(cString: folder) + "/" + socket
         }
 
         private func pin() throws -> TokenPIN {

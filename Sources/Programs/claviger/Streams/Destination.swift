@@ -53,19 +53,25 @@ struct Destination {
     func deliverStream(by cipher: StreamCipher, activity: String) throws {
         var progress = ProgressLine(activity: activity, total: InputFile.standard.remainingSize)
         defer { progress.clear() }
-        try writing { try cipher.transfer(from: .standard, to: file) { progress.show(done: $0) } }
+        try writing(firstSegment: UInt64(cipher.header.bytes.count)) {
+            try cipher.transfer(from: .standard, to: file) { progress.show(done: $0) }
+        }
         try file.commit()
     }
 
     /// Adds to a failure what has become of the output.
-    private func writing(_ work: () throws -> Void) throws {
+    private func writing(firstSegment: UInt64? = nil, _ work: () throws -> Void) throws {
         // A limit on the size of files is then reported like a full disk.
         signal(SIGXFSZ, SIG_IGN)
         do {
             try work()
         } catch {
             if isStandardOutput, (error as? FileFailure)?.code == EPIPE { throw OutputError.closed }
-            let cause = (error as? StreamError).map { ClientError($0).description } ?? "\(error)"
+            var cause = (error as? StreamError).map { ClientError($0).description } ?? "\(error)"
+            // Other associated data looks like damage from the first byte on.
+            if case .segmentRejected(let offset, _)? = error as? StreamError, offset == firstSegment {
+                cause += ", or specify the --associated-data that it was encrypted with"
+            }
             let outcome = file.isAtomic ? "Nothing was written to \(file.name)" : "The output is incomplete: discard it"
             throw CommandFailure("\(cause). \(outcome).")
         }

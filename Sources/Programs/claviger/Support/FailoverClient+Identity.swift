@@ -13,7 +13,7 @@ extension FailoverClient {
     static func connect(
         to endpoints: [ClientEndpoint], as identity: IdentityDirectory, preferredRegions: [String] = [],
         timeout: TimeAmount = .seconds(10), attemptTimeout: TimeAmount? = nil, asksOthers: Bool = true,
-        jurisdictions: [String] = [], trust: String? = nil, traceParent: TraceParent? = nil
+        jurisdictions: [String] = [], trust: String? = nil, traceParent: TraceParent? = nil, balance: Balance = .first
     ) async throws -> FailoverClient {
         guard identity.isComplete else {
             throw CommandFailure(
@@ -28,6 +28,7 @@ extension FailoverClient {
             if let attemptTimeout { configuration.attemptTimeout = attemptTimeout }
             configuration.asksOthers = asksOthers
             configuration.jurisdictions = jurisdictions
+            configuration.balance = balance
             configuration.traceParent = traceParent
             return try await FailoverClient(configuration, defaultTimeout: timeout)
         } catch let error as TransportError {

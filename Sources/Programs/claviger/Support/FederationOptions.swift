@@ -9,6 +9,7 @@ import NIOCore
 import ProgramSupport
 import Topology
 import TraceContext
+import Transport
 
 /// Which federation a command calls, and how: the endpoints and the identity of the global options, or else those of a
 /// local federation.
@@ -88,9 +89,10 @@ struct FederationOptions: ParsableArguments {
     }
 
     /// A client that asks the regions given first. The caller closes it.
-    func client(preferredRegions: [String] = [], attemptTimeout: TimeAmount? = nil, jurisdictions: [String] = [])
-        async throws -> FailoverClient
-    {
+    func client(
+        preferredRegions: [String] = [], attemptTimeout: TimeAmount? = nil, jurisdictions: [String] = [],
+        balance: Balance = .first
+    ) async throws -> FailoverClient {
         let (endpoints, identity) = try given()
         let layout = try LocalLayout(named: directory)
         guard !only || endpoints.count == 1 else { throw ValidationError("--only requires exactly one --endpoint") }
@@ -108,7 +110,7 @@ struct FederationOptions: ParsableArguments {
                 : endpoints,
             as: identity ?? layout.identity(named: "admin"), preferredRegions: preferredRegions,
             timeout: .seconds(Int64(timeout)), attemptTimeout: attemptTimeout, asksOthers: !only,
-            jurisdictions: jurisdictions, trust: trust, traceParent: try traceParent())
+            jurisdictions: jurisdictions, trust: trust, traceParent: try traceParent(), balance: balance)
     }
 
     /// Other programs set the variable too, so a malformed one is ignored, as the standard says.

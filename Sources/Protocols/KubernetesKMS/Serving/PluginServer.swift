@@ -46,26 +46,8 @@ package struct PluginServer: Sendable {
         _ socket: UnixSocketOptions, lookInterval: Duration = .seconds(1), patience: Duration = .seconds(5),
         logger: Logger
     ) async throws(TransportError) {
-        var lostSince: ContinuousClock.Instant?
-        while true {
-            try? await Task.sleep(for: lookInterval)
-            guard !Task.isCancelled else { return }
-            guard !isFound(at: socket.path) else {
-                lostSince = nil
-                continue
-            }
-            let since = lostSince ?? .now
-            lostSince = since
-            do {
-                try await server.listen(unixSocket: socket)
-                logger.warning(
-                    "the socket was removed, and is created again", metadata: [LogKey.path: "\(socket.path)"])
-            } catch {
-                guard !Task.isCancelled else { return }
-                guard ContinuousClock.now - since < patience else {
-                    throw TransportError("the socket was removed, and cannot be created again: \(error)")
-                }
-            }
+        try await server.keep(unixSocket: socket, lookInterval: lookInterval, patience: patience) {
+            logger.warning("the socket was removed, and is created again", metadata: [LogKey.path: "\(socket.path)"])
         }
     }
 
