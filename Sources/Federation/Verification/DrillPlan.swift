@@ -21,11 +21,15 @@ package struct DrillPlan: Sendable, Equatable {
     /// A placement with its holders.
     package struct Placement: Sendable, Equatable {
         package let name: String
+        /// Those that vote.
         package let holders: [String]
+        /// They leave with their region, and count for no majority.
+        package let nonVoters: [String]
 
-        package init(name: String, holders: [String]) {
+        package init(name: String, holders: [String], nonVoters: [String] = []) {
             self.name = name
             self.holders = holders
+            self.nonVoters = nonVoters
         }
     }
 
@@ -64,7 +68,7 @@ package struct DrillPlan: Sendable, Equatable {
             throw LocatedError("--\(kind)", "there is no \(kind) '\(name)'; the \(kind)s are \(known)")
         }
         let names = Set(inside.map(\.name))
-        let affected = placements.filter { $0.holders.contains(where: names.contains) }
+        let affected = placements.filter { ($0.holders + $0.nonVoters).contains(where: names.contains) }
         guard !affected.isEmpty else { throw LocatedError("--\(kind)", "no placement has a replica in '\(name)'") }
         self.name = name
         self.placements = affected
@@ -86,7 +90,7 @@ package struct DrillPlan: Sendable, Equatable {
 
     /// Regions with holders of a placement: where its probes come from.
     package func regions(of placement: Placement) -> [String] {
-        placement.holders.reduce(into: []) { found, node in
+        (placement.holders + placement.nonVoters).reduce(into: []) { found, node in
             if let region = regions[node], !found.contains(region) { found.append(region) }
         }
     }

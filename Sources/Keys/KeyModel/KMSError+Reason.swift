@@ -128,6 +128,8 @@ extension KMSError {
         case nodeReturning
         /// No survivor has an epoch key that the placement needs.
         case epochKeyLost
+        /// The most advanced log is a non-voter's, and that node could not get an epoch key which the log needs.
+        case nonVoterLacksEpochKey
         /// The directory is recovered, and some lost nodes are not fenced yet.
         case fencingIncomplete
 
@@ -178,7 +180,7 @@ extension KMSError.Reason {
         case .servedAt: .sovereigntyViolation
         case .movedTo, .nodeFenced: .stale
         case .restoreRunning: .generationConflict
-        case .epochKeyLost: .sealed
+        case .epochKeyLost, .nonVoterLacksEpochKey: .sealed
         case .refused(let refusal): refusal.code
         }
     }

@@ -77,7 +77,7 @@ extension AuditAnchoring {
         return others.filter { group in
             let name = group.placement.rawValue
             let wasHeld =
-                found.anchored.contains(name) || group.nodes.contains(node) || group.departure(of: node) != nil
+                found.anchored.contains(name) || group.holderNodes.contains(node) || group.departure(of: node) != nil
             return wasHeld && found.placements.contains(name)
         }
     }

@@ -18,13 +18,14 @@ extension PeerService {
 /// Gives every holder of a placement its epoch keys, and nobody else, and wipes those that are retired.
 ///
 /// A new epoch key is made by the group's leader, announced in the log by its check value, delivered to the holders,
-/// and wraps its first byte only after a majority of them in two failure domains has returned durable receipts. A
+/// and wraps its first byte only after a majority of the voters in two failure domains has returned durable receipts. A
 /// holder that lacks a key fetches it from another. The key itself is never in the log.
 package final class EpochKeyDistributor: Sendable {
     private let core: NodeCore
     private let keys: NodeKeys
     private let network: any PeerNetwork
     private let observe: @Sendable (any Error, PlacementName) -> Void
+    private let offers = BackgroundDeliveries()
 
     package init(
         core: NodeCore, keys: NodeKeys, network: any PeerNetwork,
@@ -46,9 +47,11 @@ package final class EpochKeyDistributor: Sendable {
 
     /// Works for all placements of this node until cancelled.
     package func run() async {
+        async let offering: Void = offers.run()
         await core.controlEach(pause: .milliseconds(250)) { [self] runtime, _ in
             { await self.maintain(runtime) }
         }
+        await offering
     }
 
     /// The placements with keys under an epoch key that this node lacks.
@@ -154,16 +157,29 @@ package final class EpochKeyDistributor: Sendable {
             let value = try hierarchy.checkValue(of: secret, placement: runtime.name.rawValue, epoch: number.rawValue)
             try await core.proposer.proposeOnce(.beginEpoch(number, keyCheckValue: value), at: runtime)
             try store(secret, as: number, at: runtime)
-        case .deliver(let number, let holder):
-            guard let epoch = runtime.view.epoch(number) else { return }
-            let digest = try receipt(epoch, of: holder.replica, at: runtime)
-            if holder.replica != own, (try? await deliver(epoch, to: holder, at: runtime)) != digest { return }
-            try await core.proposer.proposeOnce(
-                .recordReceipt(number, replica: holder.replica, digest: digest), at: runtime)
+        case .deliver(let number, let holder): try await give(number, to: holder, at: runtime)
+        case .offer(let number, let holder):
+            offers.begin(BackgroundDeliveries.Name(placement: runtime.name, epoch: number, replica: holder.replica)) {
+                [self] in
+                do {
+                    try await give(number, to: holder, at: runtime)
+                } catch {
+                    observe(error, runtime.name)
+                }
+            }
         case .propose(let body):
             if case .maintenance(.confirmRewrap) = body { try await core.materials.checkTenantKeys(at: runtime) }
             try await core.proposer.proposeOnce(body, at: runtime)
         }
+    }
+
+    /// Gives a holder the key, and records its receipt if it answers.
+    private func give(_ number: EpochNumber, to holder: Holder, at runtime: PlacementRuntime) async throws {
+        guard let epoch = runtime.view.epoch(number) else { return }
+        let digest = try receipt(epoch, of: holder.replica, at: runtime)
+        if holder.replica != own, (try? await deliver(epoch, to: holder, at: runtime)) != digest { return }
+        try await core.proposer.proposeOnce(
+            .recordReceipt(number, replica: holder.replica, digest: digest), at: runtime)
     }
 
     private func receipt(_ epoch: Epoch, of replica: UInt64, at runtime: PlacementRuntime) throws(KMSError) -> [UInt8] {
@@ -264,12 +280,25 @@ package final class EpochKeyDistributor: Sendable {
         return try delivery(epoch, of: name, from: own, to: holder).seal(secret.bytes)
     }
 
-    /// Asks the other holders for a key that this node lacks: all at once, since calls fail here until it comes.
-    private func fetch(_ epoch: EpochNumber, at runtime: PlacementRuntime) async {
+    /// Asks the voters for a key that this node lacks, and the non-voters only if no voter has given it.
+    private func fetch(_ number: EpochNumber, at runtime: PlacementRuntime) async {
+        guard let record = runtime.view.placement else { return }
+        let holders = runtime.view.holders
+        await fetch(number, from: record.voters(among: holders), at: runtime)
+        guard let epoch = runtime.view.epoch(number),
+            !stored(at: runtime).contains(where: { $0.checkValue == epoch.keyCheckValue })
+        else { return }
+        // A leader gives a pending epoch up rather than wait for a non-voter.
+        if epoch.state == .pending, runtime.status.isLeader { return }
+        await fetch(number, from: record.nonVoters(among: holders), at: runtime)
+    }
+
+    /// Asks all at once, since calls fail here until the key comes.
+    private func fetch(_ epoch: EpochNumber, from others: [Holder], at runtime: PlacementRuntime) async {
         let body = PeerBodyWriter(runtime.name, numbers: [UInt64(epoch.rawValue)]).bytes
         guard let holder = runtime.view.holder(own) else { return }
         await withTaskGroup(of: Void.self) { group in
-            for other in runtime.view.holders where other.replica != own {
+            for other in others where other.replica != own {
                 group.addTask { [self] in
                     let message = try? await network.call(
                         .epochFetch, on: ReplicaID(other.replica), body: body, timeout: .seconds(2))

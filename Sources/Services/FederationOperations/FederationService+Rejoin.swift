@@ -36,11 +36,11 @@ extension FederationService {
     ) async throws(KMSError) -> DirectoryNode {
         let node = try await nextIncarnation(of: present, with: store, in: context)
         for group in directory.groups {
-            let replicas = group.replicas.map { ReplicaID($0).node == node.number ? node.replica : $0 }
-            guard replicas != group.replicas else { continue }
+            let renewed = { (replica: UInt64) in ReplicaID(replica).node == node.number ? node.replica : replica }
+            guard group.holders.map(renewed) != group.holders else { continue }
             _ = try await controller.propose(
-                .setGroupReplicas(id: group.id, replicas: replicas), principal: context.principal,
-                deadline: context.deadline)
+                group.assigning(voters: group.replicas.map(renewed), nonVoters: group.nonVoters.map(renewed)),
+                principal: context.principal, deadline: context.deadline)
         }
         return node
     }

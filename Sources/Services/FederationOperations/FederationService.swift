@@ -86,7 +86,8 @@ package final class FederationService: Sendable {
     }
 
     /// The nodes to which clients go for a group. During a change these are the former holders, and the new ones that
-    /// this node sees voting. A fenced node is left out until its next incarnation has come.
+    /// this node sees voting. A fenced node is left out until its next incarnation has come. The non-voters come last,
+    /// and only those that have the epoch keys in use.
     package func holders(of group: DirectoryGroup, among conditions: [GroupCondition]) -> [String] {
         let state = directory
         let voters = conditions.first { $0.id == group.id }?.members.filter(\.isVoter).map(\.node) ?? []
@@ -96,7 +97,9 @@ package final class FederationService: Sendable {
             let isNewVoter = voters.contains(name) && !former.contains(name)
             return group.isSettled || isNewVoter
         }
-        return former + joined
+        let serving = core.placements[group.placement]?.view.servingNonVoters ?? hints.servingNonVoters(of: group.id)
+        let nonVoters = group.nonVoters.filter(serving.contains).compactMap { state.node(replica: $0)?.name }
+        return former + joined + nonVoters.filter { !former.contains($0) }
     }
 
     /// Where a placement of the directory serves plaintext. Only holders know of a stricter rule that stays in force

@@ -89,7 +89,7 @@ package final class NodeCore: Sendable {
         let state = directory.state
         let groups = state.groups(of: name)
         // A node that comes back without its disk serves nothing yet; the other holders do.
-        let isAssigned = groups.contains { $0.replicas.contains(cluster.replica.rawValue) }
+        let isAssigned = groups.contains { $0.holders.contains(cluster.replica.rawValue) }
         guard state.cluster != nil, !isAssigned else {
             throw KMSError(.stale, "node \(node) has not joined placement \(name) yet")
         }
@@ -123,7 +123,7 @@ package final class NodeCore: Sendable {
     /// The API endpoints of those holders whose regions may see the placement's plaintext.
     func endpoints(servingPlaintextUnder rule: Placement) -> [String] {
         let state = directory.state
-        let holders = state.groups(of: rule.name).flatMap(\.replicas).compactMap { state.node(replica: $0) }
+        let holders = state.groups(of: rule.name).flatMap(\.holders).compactMap { state.node(replica: $0) }
         let serving = holders.filter { state.region(named: $0.region).map(rule.permitsPlaintext(region:)) ?? false }
         return serving.map(\.apiEndpoint)
     }

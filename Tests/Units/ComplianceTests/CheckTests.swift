@@ -40,6 +40,21 @@ struct CheckTests {
         #expect(try failing { $0.backup.destinations.append(abroad) } == [.destinationOutside])
     }
 
+    @Test func `a non-voter counts for the location of keys, and not for redundancy`() throws {
+        func failing(withNonVoter holder: Holder, voters: Int) throws -> [Check] {
+            try self.failing { state in
+                state.holders.removeLast(3 - voters)
+                state.record.assignment = ReplicaAssignment(
+                    version: 2, replicas: state.holders.map(\.replica), nonVoters: [holder.replica])
+                state.holders.append(holder)
+            }
+        }
+        let beside = try failing(withNonVoter: Sample.holder(4, in: "a"), voters: 3)
+        let instead = try failing(withNonVoter: Sample.holder(4, in: "c"), voters: 2)
+        let abroad = try failing(withNonVoter: Sample.holder(4, in: "us"), voters: 3)
+        #expect([beside, instead, abroad] == [[], [.tooFewHolders], [.holderOutside]])
+    }
+
     @Test func `a key is overdue only when nodes have had time to rotate it`() throws {
         var key = try Sample.key("acme/a", 1, days: 1)
         let (daily, late) = (RotationPolicy(age: UInt64(Sample.day)), Sample.now + Milliseconds.hour)

@@ -21,7 +21,7 @@ private struct Site {
     var picture: MapPicture { model.picture(at: now) }
     var row: MapPicture.Row { picture.rows[0] }
 
-    mutating func describe(mayRead: Bool = true, down: [String] = []) {
+    mutating func describe(mayRead: Bool = true, down: [String] = [], nonVoters: [String] = []) {
         var federation = Claviger_V1_DescribeFederationResponse()
         for (index, name) in ["a", "b", "c", "d"].enumerated() {
             var region = Claviger_V1_Region()
@@ -41,6 +41,7 @@ private struct Site {
         placement.group = 2
         placement.jurisdictions = ["EU"]
         placement.holders = ["a", "b", "c"]
+        placement.nonVoters = nonVoters
         placement.maximumStalenessMilliseconds = 60_000
         federation.placements = [placement]
         if mayRead { federation.groups = [.with { $0.id = 1 }] }
@@ -98,6 +99,17 @@ struct MapModelTests {
 
         #expect(site.row.cells[2].replicas.first?.role == .learner)
         #expect(site.row.survives?.fatalRegions == ["a", "b"])
+    }
+
+    @Test("a non-voter has its own role, and its loss leaves the row healthy") func nonVoter() {
+        var site = Site()
+        site.describe(nonVoters: ["c"])
+        for node in ["a", "b"] { site.answer(node, learner: "c") }
+        site.miss("c")
+
+        #expect(site.row.cells[2].replicas.first?.role == .nonVoter)
+        #expect(site.row.state == .healthy && site.row.voters == 2)
+        #expect(site.row.cells[2].loss == .nothing)
     }
 
     @Test("a failover passes through a row without a leader, and leaves its events") func failover() {

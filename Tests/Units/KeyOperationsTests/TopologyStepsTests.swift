@@ -92,6 +92,69 @@ struct TopologyStepsTests {
         return state
     }
 
+    /// The file with a fourth node, and with these non-voters.
+    private static func file(nonVoters: String) -> String {
+        text.replacing("directory:", with: fourth + "directory:")
+            .replacing("maxStaleness: 60s", with: "nonVoters: [\(nonVoters)]")
+    }
+
+    private func directory(nonVoters: [UInt16], level: UInt32 = FeatureLevel.nonVoters) throws -> DirectoryState {
+        var state = try directory(fourthIn: "a")
+        state.cluster?.featureLevel = level
+        state.groups[0].nonVoters = Self.replicas(nonVoters)
+        return state
+    }
+
+    private static func replicas(_ nodes: [UInt16]) -> [UInt64] { nodes.map { ReplicaID(node: $0).rawValue } }
+
+    private static func assignment(_ voters: [UInt16], _ nonVoters: [UInt16]) -> [DirectoryCommand.Body] {
+        [.setGroupHolders(id: 2, voters: replicas(voters), nonVoters: replicas(nonVoters))]
+    }
+
+    @Test("A non-voter is added at feature level 5, and the plan ends when it has the keys") func nonVoterAdded() throws
+    {
+        let early = try steps(from: try directory(nonVoters: [], level: 4), to: Self.file(nonVoters: "n4"))
+        let added = try steps(from: try directory(nonVoters: []), to: Self.file(nonVoters: "n4"))
+        #expect(early.obstacles.first?.hasSuffix("run `claviger federation upgrade`") == true)
+        #expect(added.lines == ["~ placements.eu.nonVoters: [] -> [n4]"])
+        #expect(added.commands == Self.assignment([1, 2, 3], [4]))
+        #expect(added.steps.last?.text == "placement eu: copy rows and epoch keys to n4, as non-voters")
+    }
+
+    @Test("A plan waits for the keys of a non-voter that runs, and not for one that is down")
+    func nonVoterAwaited() throws {
+        let topology = try FederationTopology.parse(Self.file(nonVoters: "n4"), source: "steps")
+        var counts: [Int] = []
+        for (isServing, isDown) in [(false, false), (true, false), (false, true)] {
+            var observed = seen(try directory(nonVoters: [4]), unreachable: isDown ? [4] : [])
+            observed.servingNonVoters = [2: Self.replicas(isServing ? [4] : [])]
+            counts.append(try TopologySteps(from: observed, to: topology, for: Self.ann).steps.count)
+        }
+        #expect(counts == [1, 0, 0])
+    }
+
+    @Test("A voter and a non-voter swap their roles in one command, and nobody wipes") func rolesSwapped() throws {
+        let swapped = try steps(from: try directory(nonVoters: [4]), to: Self.file(nonVoters: "n1"))
+        let wipes = swapped.steps.filter { $0.text.contains("wipe") }
+        guard case .setGroupHolders(_, let voters, let nonVoters)? = swapped.commands.first else {
+            Issue.record("\(swapped.commands)")
+            return
+        }
+        #expect(voters.sorted() == Self.replicas([2, 3, 4]) && nonVoters == Self.replicas([1]))
+        #expect(wipes.isEmpty)
+    }
+
+    @Test("A removed non-voter needs no successor, and a non-voter gets a vote only if it is named")
+    func nonVoterAndRemovals() throws {
+        let observed = seen(try directory(nonVoters: [4]))
+        let removed = try TopologySteps(from: observed, removing: "n4", successor: nil, for: Self.ann)
+        let unnamed = try TopologySteps(from: observed, removing: "n1", successor: nil, for: Self.ann)
+        let named = try TopologySteps(from: observed, removing: "n1", successor: "n4", for: Self.ann)
+        #expect(removed.commands == Self.assignment([1, 2, 3], []) + [.removeNode(number: 4)])
+        #expect(unnamed.obstacles.first?.hasPrefix("placements.eu replica at n1") == true)
+        #expect(named.commands.contains(Self.assignment([2, 3, 4], [])[0]))
+    }
+
     @Test("The file that a federation was made from changes nothing")
     func same() throws {
         let steps = try steps("name: steps", "name: steps")

@@ -8,6 +8,8 @@ extension FederationTopology {
         package let jurisdictions: [String]
         /// 3 or 5.
         package let replicas: Int
+        /// The names of further holders, which serve calls and never vote. They are not among the `replicas`.
+        package let nonVoters: [String]
         /// The regions that replicas are confined to; all in the jurisdictions if empty.
         package let regions: [String]
         /// Regions that should lead, the first one first.
@@ -31,11 +33,12 @@ extension FederationTopology {
             name: String, jurisdictions: [String], replicas: Int = 3, regions: [String] = [],
             leaderPreference: [String] = [],
             survive: FailureDomain = .region, maxStaleness: Duration = .seconds(60), servePlaintextAt: [String]? = nil,
-            policy: String? = nil
+            policy: String? = nil, nonVoters: [String] = []
         ) {
             self.name = name
             self.jurisdictions = jurisdictions
             self.replicas = replicas
+            self.nonVoters = nonVoters
             self.regions = regions
             self.leaderPreference = leaderPreference
             self.survive = survive

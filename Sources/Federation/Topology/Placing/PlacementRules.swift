@@ -1,4 +1,5 @@
 import Files
+import Sovereignty
 
 /// The rules of one placement within its topology.
 struct PlacementRules {
@@ -24,10 +25,34 @@ struct PlacementRules {
                 "\(path).maxStaleness", "\(DurationText.describe(placement.maxStaleness)) is not in the range 5s to 24h"
             )
         }
+        try checkNonVoters()
         if let shortage = ReplicaChoice(topology: topology, placement: placement).shortage {
-            throw rules.error("\(path).replicas", "\(placement.replicas) replicas cannot be placed: \(shortage)")
+            let note = placement.nonVoters.isEmpty ? "" : " (the nodes in nonVoters do not count)"
+            throw rules.error(
+                "\(path).replicas", "\(placement.replicas) replicas cannot be placed: \(shortage)\(note)")
         }
         try checkPlaintext()
+    }
+
+    /// A non-voter has every key, so it may stand only where a voter may.
+    private func checkNonVoters() throws(LocatedError) {
+        let names = placement.nonVoters
+        guard names.count <= PlacementLimits.nonVoters else {
+            throw rules.error(
+                "\(path).nonVoters", "there are \(names.count) nodes, and the limit is \(PlacementLimits.nonVoters)")
+        }
+        for (index, name) in names.enumerated() {
+            let path = "\(path).nonVoters[\(index)]"
+            guard let node = topology.node(named: name) else { throw rules.error(path, "there is no node '\(name)'") }
+            let place = "'\(name)' is in region '\(node.region)'"
+            guard topology.region(named: node.region)?.liesWithin(placement.jurisdictions) == true else {
+                throw rules.error(path, "\(place), which is not in \(JurisdictionText.list(placement.jurisdictions))")
+            }
+            guard placement.regions.isEmpty || placement.regions.contains(node.region) else {
+                throw rules.error(path, "\(place), which is not among the placement's regions")
+            }
+            guard !names[..<index].contains(name) else { throw rules.error(path, "'\(name)' is listed twice") }
+        }
     }
 
     private func checkJurisdictions() throws(LocatedError) {

@@ -1,6 +1,6 @@
 import Sovereignty
 
-/// Where the replicas of a placement go. The same topology always gives the same choice.
+/// Where the voting replicas of a placement go. The same topology always gives the same choice.
 struct ReplicaChoice {
     let topology: FederationTopology
     let placement: FederationTopology.Placement
@@ -19,7 +19,7 @@ struct ReplicaChoice {
 
     private var candidates: [FederationTopology.Node] {
         let regions = topology.regions(allowedFor: placement).map(\.name)
-        return topology.nodes.filter { regions.contains($0.region) }
+        return topology.nodes.filter { regions.contains($0.region) && !placement.nonVoters.contains($0.name) }
     }
 
     /// Nodes in the order of choice. Of those that the survival goal has room for, each next one is taken from the
@@ -115,8 +115,8 @@ extension FederationTopology {
         }
     }
 
-    /// The nodes that hold a placement: exactly `placement.replicas`, spread over regions, then clouds, beginning with
-    /// the regions that should lead.
+    /// The nodes that hold a placement and vote: exactly `placement.replicas`, spread over regions, then clouds,
+    /// beginning with the regions that should lead.
     package func replicas(of placement: Placement) -> [Node] {
         ReplicaChoice(topology: self, placement: placement).nodes
     }

@@ -40,6 +40,7 @@ extension FederationTopology {
             "servePlaintextAt: \(list(placement.servePlaintextAt))",
         ]
         if !placement.regions.isEmpty { fields.append("regions: \(list(placement.regions))") }
+        if !placement.nonVoters.isEmpty { fields.append("nonVoters: \(list(placement.nonVoters))") }
         if let policy = placement.policy { fields.append("policy: \(quoted(policy))") }
         return "  \(placement.name): {\(fields.joined(separator: ", "))}"
     }

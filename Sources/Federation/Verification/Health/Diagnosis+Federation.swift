@@ -26,6 +26,7 @@ extension Diagnosis {
         for group in groups where !group.isDirectory { examineSeals(of: group, among: health.nodes) }
         for group in groups {
             examineQuorum(of: group, advice)
+            examineNonVoters(of: group)
             examineHistory(of: group)
         }
         for finding in ofPlacements.findings { add(finding) }
@@ -167,6 +168,21 @@ extension Diagnosis {
         add(
             margin < 0 ? .failure : margin == 0 || !absent.isEmpty ? .warning : .ok, .quorum, group.name,
             "\(Self.census(of: group)): \(outlook)", advice: advice)
+    }
+
+    /// Without a majority every non-voter goes stale, and the group's own finding says what to do.
+    private mutating func examineNonVoters(of group: GroupHealth) {
+        let all = group.group.nonVoters
+        guard !all.isEmpty, group.hasMajority else { return }
+        let absent = group.absentNonVoters
+        let census = "\(all.count - absent.count) of \(all.count) non-voters work"
+        let names = absent.joined(separator: ", ")
+        add(
+            absent.isEmpty ? .ok : .warning, .quorum, group.name,
+            absent.isEmpty
+                ? census : "\(census): writes go on, but rotations, wipes and destruction receipts wait for \(names)",
+            advice: "get \(names) working; remove a non-voter that is permanently lost with 'claviger node remove NODE "
+                + "--abandon NODE'")
     }
 
     /// A voter that runs without a leader does not work, but must not read as a node that is down.

@@ -61,12 +61,17 @@ package struct FederationHealth: Sendable {
         let holders: [String]
         /// Nil for the directory, and where an older node does not tell it.
         let survive: FailureDomain?
+        /// They are not among the `holders`.
+        let nonVoters: [String]
 
-        package init(id: UInt64, placement: String, holders: [String], survive: FailureDomain? = nil) {
+        package init(
+            id: UInt64, placement: String, holders: [String], survive: FailureDomain? = nil, nonVoters: [String] = []
+        ) {
             self.id = id
             self.placement = placement
             self.holders = holders
             self.survive = survive
+            self.nonVoters = nonVoters
         }
     }
 
@@ -127,10 +132,13 @@ package struct GroupHealth {
     var name: String { isDirectory ? "directory" : group.placement }
 
     /// The voters whose replica does not run, knows no leader, or was confirmed too long ago.
-    package var absent: [String] {
-        voters.filter { voter in
-            !running.contains { $0.node == voter && !$0.replica.leader.isEmpty && !$0.replica.isStale }
-        }
+    package var absent: [String] { voters.filter { !works($0) } }
+
+    /// The non-voters whose replica does not work in that sense.
+    var absentNonVoters: [String] { group.nonVoters.filter { !works($0) } }
+
+    private func works(_ node: String) -> Bool {
+        running.contains { $0.node == node && !$0.replica.leader.isEmpty && !$0.replica.isStale }
     }
 
     /// How many more voters may fail; negative without a majority.

@@ -12,6 +12,7 @@ struct RecoveryAdvice {
         let names = groups.filter { group in
             let isHeld =
                 group.voters.contains(node.name) || group.group.holders.contains(node.name)
+                || group.group.nonVoters.contains(node.name)
                 || node.facts.replicas.contains { $0.group == group.group.id || $0.placement == group.group.placement }
             let isDivided = !group.rivals.isEmpty || group.displaced != nil
             let isDown = !group.hasMajority || closed.contains(group.group.placement) || isDivided

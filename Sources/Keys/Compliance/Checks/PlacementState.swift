@@ -18,6 +18,8 @@ package struct PlacementState: Sendable {
     package init(_ record: PlacementRecord) { self.record = record }
 
     var rule: Placement { record.placement }
+    var voters: [Holder] { record.voters(among: holders) }
+    var nonVoters: [Holder] { record.nonVoters(among: holders) }
     var currentEpoch: Epoch? { epochs.last { $0.state == .active } }
 
     /// What departs from the placement's rule and settings; `now` is in milliseconds since 1970.
@@ -40,17 +42,21 @@ package struct PlacementState: Sendable {
             if !rule.permits(jurisdictions: holder.jurisdictions) || forbids(region: holder.region) {
                 found.add(.holderOutside, "\(holder.node) in \(holder.region)")
             }
-            if epochs.contains(where: { $0.isMissing(at: holder.replica) }) { found.add(.epochKeyMissing, holder.node) }
+        }
+        // Redundancy rests on the voters alone.
+        let voting = voters
+        for voter in voting where epochs.contains(where: { $0.isMissing(at: voter.replica) }) {
+            found.add(.epochKeyMissing, voter.node)
         }
         for former in lifecycle.formerHolders where former.wipe.confirmedAt == nil {
             found.add(.formerHolderNotWiped, "\(former.wipe.node) disk \(former.wipe.incarnation)")
         }
-        if holders.count < rule.replicas { found.add(.tooFewHolders, "\(holders.count) of \(rule.replicas)") }
+        if voting.count < rule.replicas { found.add(.tooFewHolders, "\(voting.count) of \(rule.replicas)") }
         // While a replica moves, or one is missing, the numbers say nothing about the spread.
-        guard holders.count == rule.replicas else { return }
+        guard voting.count == rule.replicas else { return }
         for (domain, check) in [(FailureDomain.region, Check.regionHasMajority), (.cloud, .cloudHasMajority)]
         where rule.survive.covers(domain) {
-            for critical in domain.critical(among: record.locations(of: holders)) { found.add(check, critical.name) }
+            for critical in domain.critical(among: record.locations(of: voting)) { found.add(check, critical.name) }
         }
     }
 

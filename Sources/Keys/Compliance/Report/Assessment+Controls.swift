@@ -79,7 +79,9 @@ extension Assessment {
                 + "backup destinations: \(backup.destinations.count); all under: \(places.joined(separator: ", "))"
                 + partnerEvidence
         case .redundancy:
-            return "holders: \(holders.count) of \(state.rule.replicas); regions: \(Set(holders.map(\.region)).count)"
+            let voters = state.voters
+            return "holders: \(voters.count) of \(state.rule.replicas); regions: \(Set(voters.map(\.region)).count)"
+                + (state.nonVoters.isEmpty ? "" : "; further holders without a vote: \(state.nonVoters.count)")
         case .backup: return "\(state.lastBackup); interval: \(TimeText.period(backup.interval))"
         case .custody:
             return "custodians: \(backup.custodians.count); needed to open a backup: \(backup.required); "

@@ -5,7 +5,20 @@ import Sovereignty
 extension Assessment {
     var residencyTables: [Report.Table] {
         [rule, holders, formerHolders, epochKeys, destinations, shares, locations] + copyTables
-            + partnerTables + [secretLocations, databaseList, seals]
+            + partnerTables + [secretLocations, databaseList, seals] + nonVoterTables
+    }
+
+    private var nonVoterTables: [Report.Table] {
+        guard !state.nonVoters.isEmpty else { return [] }
+        let table = Report.Table(
+            "nonVoters", ["node", "region", "hasEpochKeys"],
+            note: "These holders have no vote. They do not count for redundancy, and receipts wait for them.",
+            of: state.nonVoters
+        ) { holder in
+            let lacksKey = state.epochs.contains { $0.isMissing(at: holder.replica) }
+            return [.text(holder.node), .text(holder.region), .flag(!lacksKey)]
+        }
+        return [table]
     }
 
     private var rule: Report.Table {

@@ -21,6 +21,7 @@ package struct DirectoryCommand: Hashable, Sendable {
         case putPlacement(Placement)
         /// A new group under the directory's next id.
         case putGroup(DirectoryGroup)
+        /// Assigns the voters. The non-voters stay.
         case setGroupReplicas(id: UInt64, replicas: [UInt64])
         case removeNode(number: UInt16)
 
@@ -57,6 +58,8 @@ package struct DirectoryCommand: Hashable, Sendable {
         case restoreFederation(revocations: [Revocation], lostStores: [[UInt8]])
         /// Installs one policy of a backup into a directory that had none.
         case restorePolicy(Policy, backup: String, isLast: Bool)
+        /// Assigns the voters and the non-voters in one step. From feature level `nonVoters` on.
+        case setGroupHolders(id: UInt64, voters: [UInt64], nonVoters: [UInt64])
     }
 }
 

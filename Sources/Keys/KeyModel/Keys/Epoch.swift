@@ -54,11 +54,12 @@ package struct Epoch: Hashable, Sendable {
         state == .active && isNeeded && !receipts.contains { $0.replica == replica }
     }
 
-    /// Why the epoch may not become active yet, or nil. Receipts count for holders of now only: a majority of them (and
+    /// Why the epoch may not become active yet, or nil. Receipts count for voters of now only: a majority of them (and
     /// of the number of replicas that the placement asks for), in at least two of the failure domains that its goal
     /// names. Losing the only holders of an epoch key loses every key under it, so this is the one rule that
     /// availability never bends.
-    package func obstacle(holders: [Holder], in record: PlacementRecord) -> Refusal? {
+    package func obstacle(holders all: [Holder], in record: PlacementRecord) -> Refusal? {
+        let holders = record.voters(among: all)
         let placement = record.placement
         let present = holders.filter { holder in receipts.contains { $0.replica == holder.replica } }
         let needed = max(holders.count, placement.replicas) / 2 + 1

@@ -106,11 +106,13 @@ package struct DirectoryGroup: Hashable, Sendable {
     /// From 2 on; group 1 is the directory itself.
     package let id: UInt64
     package let placement: PlacementName
-    /// Who is to hold it, sorted; nobody while its placement is being removed.
+    /// Who is to hold it and vote, sorted; nobody while its placement is being removed.
     package var replicas: [UInt64]
+    /// Who is to hold it without a vote, sorted. From feature level `nonVoters` on.
+    package var nonVoters: [UInt64] = []
     /// Counts the changes from 1.
     package var version: UInt64
-    /// Who held it when the change began that is under way; empty when none is.
+    /// Who was to vote when the change began that is under way; empty when none is.
     package var previous: [UInt64] = []
     /// The nodes that hold it no longer, by number.
     package var departures: [Departure] = []
@@ -127,7 +129,16 @@ package struct DirectoryGroup: Hashable, Sendable {
     /// The numbers of the nodes in `replicas`.
     package var nodes: [UInt16] { replicas.map { ReplicaID($0).node } }
 
-    /// Whether the members are what `replicas` says.
+    /// The numbers of the nodes in `nonVoters`.
+    package var nonVoterNodes: [UInt16] { nonVoters.map { ReplicaID($0).node } }
+
+    /// Everybody who is to hold it, the voters first.
+    package var holders: [UInt64] { replicas + nonVoters }
+
+    /// The numbers of the nodes in `holders`.
+    package var holderNodes: [UInt16] { nodes + nonVoterNodes }
+
+    /// Whether the voters are what `replicas` says, and nobody is still leaving. It does not wait for non-voters.
     package var isSettled: Bool { previous.isEmpty }
 
     /// How far a node has left the group; nil if it is a holder or never was.
@@ -135,7 +146,13 @@ package struct DirectoryGroup: Hashable, Sendable {
 
     /// Whether a node is to hold a replica, or still has to wipe one.
     package func involves(_ node: UInt16) -> Bool {
-        nodes.contains(node) || departure(of: node)?.isComplete == false
+        holderNodes.contains(node) || departure(of: node)?.isComplete == false
+    }
+
+    /// The command that assigns it to these replicas. Older programs can read it unless non-voters are involved.
+    package func assigning(voters: [UInt64], nonVoters wanted: [UInt64]) -> DirectoryCommand.Body {
+        guard !nonVoters.isEmpty || !wanted.isEmpty else { return .setGroupReplicas(id: id, replicas: voters) }
+        return .setGroupHolders(id: id, voters: voters, nonVoters: wanted)
     }
 }
 

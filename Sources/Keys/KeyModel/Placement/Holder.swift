@@ -1,6 +1,6 @@
 import Sovereignty
 
-/// A node that is a full replica of a placement's group and so may be given its epoch keys.
+/// A node that is a full replica of a placement's group and so may be given its epoch keys. It may have no vote.
 package struct Holder: Hashable, Sendable {
     /// A `ReplicaID`.
     package let replica: UInt64

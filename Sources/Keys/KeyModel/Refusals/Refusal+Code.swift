@@ -17,6 +17,7 @@ extension Refusal.Reason {
             .invalidKeyState
         case .receiptsFromOneCloud, .replicasStillMoving: .invalidKeyState
         case .cloudLossNotSurvived, .cloudHoldsTooMany, .cloudChangeRefused: .invalidRequest
+        case .tooManyNonVoters, .voterAndNonVoter: .invalidRequest
         case .versionNeededByCluster: .invalidKeyState
         case .clusterNotRecorded, .malformedClusterName, .unexpectedOverride: .invalidRequest
         case .algorithmNotReleasable, .algorithmNotExportable, .secretNotRegistered, .tooManyAttributes,

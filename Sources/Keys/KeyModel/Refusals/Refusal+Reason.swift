@@ -435,6 +435,10 @@ extension Refusal {
         case tooManySubscriptions = 2575
         case subscribedToOtherKey = 2576
 
+        // Holders without a vote
+        case tooManyNonVoters = 2620
+        case voterAndNonVoter = 2621
+
         // Cached data keys
         case cacheAgeOutOfRange = 2640
         case keyNotCacheable = 2641

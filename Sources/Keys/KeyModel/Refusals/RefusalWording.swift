@@ -66,6 +66,8 @@ enum RefusalWording {
         .cloudHoldsTooMany:
             "placement {0} must survive the loss of a cloud, but {1} would hold {2} of its {3} replicas: first move a "
             + "replica to another cloud, or set `survive: region`",
+        .tooManyNonVoters: "a placement has at most {0} non-voters",
+        .voterAndNonVoter: "node number {0} cannot be both a voter and a non-voter of one placement",
         .cloudChangeRefused: "the cloud of region {0} cannot change, because {1}",
         .replicasStillMoving:
             "the replicas of placement {0} are still moving: retry when `claviger federation status` shows its new "

@@ -29,17 +29,23 @@ extension DirectoryStateMachine {
         return .group(stored)
     }
 
-    static func setReplicas<Table: DirectoryTable>(
-        _ replicas: [UInt64], group id: UInt64, record: ClusterRecord, in table: inout Table,
+    /// Without `nonVoters`, the group keeps those that it has.
+    static func assign<Table: DirectoryTable>(
+        group id: UInt64, voters: [UInt64], nonVoters: [UInt64]?, record: ClusterRecord, in table: inout Table,
         _ enforcement: PlacementEnforcement
     ) throws(Refusal) -> DirectoryOutcome {
         guard var group = table.group(id) else { throw Refusal(.noSuchGroup, .number(id)) }
-        let sorted = replicas.sorted()
-        if group.replicas == sorted { return .group(group) }
-        _ = try check(sorted, placement: group.placement, in: &table, enforcement)
-        if record.featureLevel >= FeatureLevel.reconfiguration { try beginChange(of: &group, to: sorted) }
+        let sorted = voters.sorted()
+        let others = nonVoters?.sorted() ?? group.nonVoters
+        if group.replicas == sorted, group.nonVoters == others { return .group(group) }
+        let placement = try check(sorted, placement: group.placement, in: &table, enforcement)
+        try ReplicaAssignment.validate(nonVoters: others, beside: sorted)
+        // A non-voter that stays may have an outdated incarnation, and must not keep the voters from changing.
+        try checkNodes(others.filter { !group.nonVoters.contains($0) }, for: placement, in: &table, enforcement)
+        if record.featureLevel >= FeatureLevel.reconfiguration { try beginChange(of: &group, to: sorted + others) }
         group.version = try nextVersion(of: group)
         group.replicas = sorted
+        group.nonVoters = others
         table.put(group)
         return .group(group)
     }
@@ -60,7 +66,7 @@ extension DirectoryStateMachine {
             throw Refusal(.formerReplicaNotWiped, .number(UInt64(departure.node)))
         }
         let version = try nextVersion(of: group)
-        let leaving = group.nodes.map {
+        let leaving = group.holderNodes.map {
             Departure(node: $0, version: version, state: .leaving)
         }
         group.departures = (group.departures + leaving).filter { !nodes.contains($0.node) }.sorted { $0.node < $1.node }
@@ -128,13 +134,13 @@ extension DirectoryStateMachine {
             endChange(of: &group)
             group.version = try nextVersion(of: group)
             group.replicas = []
+            group.nonVoters = []
             table.put(group)
         }
         return .accepted
     }
 
-    /// Every replica must be a node's present incarnation, in a region that the placement permits, and no cloud
-    /// may hold too many.
+    /// The voters must be on different nodes that may hold the placement, and no cloud may hold too many.
     private static func check<Table: DirectoryTable>(
         _ replicas: [UInt64], placement name: PlacementName, in table: inout Table, _ enforcement: PlacementEnforcement
     ) throws(Refusal) -> Placement {
@@ -148,6 +154,17 @@ extension DirectoryStateMachine {
         where ReplicaID(replica).sharesNode(with: ReplicaID(next)) {
             throw Refusal(.duplicateReplicaNode, .number(UInt64(ReplicaID(replica).node)))
         }
+        try checkNodes(replicas, for: placement, in: &table, enforcement)
+        if placement.survive.covers(.cloud), let problem = table.layout().problem(assigning: replicas, to: placement) {
+            throw problem
+        }
+        return placement
+    }
+
+    /// Every replica must be a node's present incarnation, in a region that the placement permits.
+    private static func checkNodes<Table: DirectoryTable>(
+        _ replicas: [UInt64], for placement: Placement, in table: inout Table, _ enforcement: PlacementEnforcement
+    ) throws(Refusal) {
         for replica in replicas {
             guard ReplicaID(replica).isWellFormed, let node = table.node(ReplicaID(replica).node), !node.isRemoved,
                 node.replica == replica
@@ -156,12 +173,8 @@ extension DirectoryStateMachine {
             }
             guard enforcement == .off || table.region(named: node.region).map({ placement.permits(region: $0) }) == true
             else {
-                throw Refusal(.nodeOutsidePlacement, .name(node.name), .placement(name))
+                throw Refusal(.nodeOutsidePlacement, .name(node.name), .placement(placement.name))
             }
         }
-        if placement.survive.covers(.cloud), let problem = table.layout().problem(assigning: replicas, to: placement) {
-            throw problem
-        }
-        return placement
     }
 }

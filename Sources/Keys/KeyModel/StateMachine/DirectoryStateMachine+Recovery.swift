@@ -3,7 +3,7 @@ import Sovereignty
 
 /// A replica's request to go on with a group alone: to found it for a restore, or to recover it.
 package struct GroupClaim: Hashable, Sendable {
-    /// A voter that is given up, with the id that the store of its next incarnation gets.
+    /// A holder that is given up, with the id that the store of its next incarnation gets.
     package struct LostReplica: Hashable, Sendable {
         package var replica: UInt64
         package var nextStore: [UInt8]
@@ -53,7 +53,10 @@ extension DirectoryStateMachine {
         else { throw Refusal(.malformedClaim) }
         guard claim.group != GroupClaim.directory else { return try claimDirectory(claim, record: record, in: &table) }
         guard var group = table.group(claim.group) else { throw Refusal(.noSuchGroup, .number(claim.group)) }
-        guard isInService(claim.replica, in: &table), (group.replicas + group.previous).contains(claim.replica) else {
+        // A non-voter that is leaving is in neither list, and may still have the most advanced log.
+        let isLeaving = group.departure(of: ReplicaID(claim.replica).node)?.state == .leaving
+        let isHolder = isLeaving || (group.holders + group.previous).contains(claim.replica)
+        guard isInService(claim.replica, in: &table), isHolder else {
             throw Refusal(.claimantFenced, .placement(group.placement))
         }
         if let rival = rival(of: claim, in: group, table: &table) {
@@ -111,9 +114,11 @@ extension DirectoryStateMachine {
         }
         for var group in table.groups() {
             let present = group.replicas.map { table.node(ReplicaID($0).node)?.replica ?? $0 }.sorted()
-            guard present != group.replicas, group.version < .max else { continue }
+            let nonVoters = group.nonVoters.map { table.node(ReplicaID($0).node)?.replica ?? $0 }.sorted()
+            guard present != group.replicas || nonVoters != group.nonVoters, group.version < .max else { continue }
             if group.isSettled { group.previous = group.replicas }
             group.replicas = present
+            group.nonVoters = nonVoters
             group.version += 1
             table.put(group)
         }

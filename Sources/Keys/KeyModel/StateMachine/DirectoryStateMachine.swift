@@ -51,7 +51,9 @@ package enum DirectoryStateMachine {
         case .putPlacement(let placement): return try put(placement, record: record, in: &table)
         case .putGroup(let group): return try put(group, record: record, in: &table, enforcement)
         case .setGroupReplicas(let id, let replicas):
-            return try setReplicas(replicas, group: id, record: record, in: &table, enforcement)
+            return try assign(group: id, voters: replicas, nonVoters: nil, record: record, in: &table, enforcement)
+        case .setGroupHolders(let id, let voters, let nonVoters):
+            return try assign(group: id, voters: voters, nonVoters: nonVoters, record: record, in: &table, enforcement)
         case .removeNode(let number): return try removeNode(number, record: record, in: &table)
         case .raiseFeatureLevel(let level): return try raiseFeatureLevel(level, of: record, in: &table)
         case .setOperators(let operators): return try setOperators(operators, of: record, in: &table)
@@ -184,6 +186,7 @@ extension DirectoryCommand.Body {
         case .announceNode, .assignEndpoints, .setVoters, .settleGroup, .confirmWipe, .abandonNode, .removePlacement:
             FeatureLevel.reconfiguration
         case .claimGroup, .restoreFederation, .restorePolicy: FeatureLevel.safeRestores
+        case .setGroupHolders: FeatureLevel.nonVoters
         default: nil
         }
     }

@@ -45,6 +45,8 @@ package enum FeatureLevel {
     package static let traces = codedRefusals
     /// Cache policies of keys and tenants.
     package static let cachedDataKeys = codedRefusals
+    /// Holders of a placement that have no vote.
+    package static let nonVoters = codedRefusals
     /// The newest behaviour which this program knows.
     package static let highest = codedRefusals
 

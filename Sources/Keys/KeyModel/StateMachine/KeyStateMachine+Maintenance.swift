@@ -164,7 +164,7 @@ extension KeyStateMachine {
         return true
     }
 
-    /// Lets a holder go once those who stay have the epoch keys, and has every key replaced that it knew above the
+    /// Lets a holder go once the voters who stay have the epoch keys, and has every key replaced that it knew above the
     /// versions.
     static func release<Table: KeyTable>(
         _ holder: Holder, of placement: PlacementRecord, in table: inout Table

@@ -47,7 +47,7 @@ extension KeyStateMachine {
             }
             return .accepted
         }
-        guard record.assignment?.replicas.contains(holder.replica) ?? true else {
+        guard record.assignment?.contains(holder.replica) ?? true else {
             throw Refusal(.holderNotAssigned, .name(holder.node))
         }
         let holders = table.holders()
@@ -66,12 +66,12 @@ extension KeyStateMachine {
     static func removeHolder<Table: KeyTable>(_ replica: UInt64, in table: inout Table) throws(Refusal)
         -> CommandOutcome
     {
-        let record = try placement(of: &table)
+        var record = try placement(of: &table)
         guard let holder = table.holder(replica) else { return .accepted }
         guard table.holders().count > 1 else {
             throw Refusal(.lastHolder)
         }
-        guard record.assignment?.replicas.contains(replica) != true else {
+        guard record.assignment?.contains(replica) != true else {
             throw Refusal(.holderStillAssigned)
         }
         if table.featureLevel() >= FeatureLevel.keyLifecycle { try release(holder, of: record, in: &table) }
@@ -81,6 +81,10 @@ extension KeyStateMachine {
                 epoch.receipts.removeAll { $0.replica == replica }
                 table.put(epoch)
             }
+        }
+        if record.leavingNonVoters.contains(replica) {
+            record.leavingNonVoters.removeAll { $0 == replica }
+            table.setPlacement(record)
         }
         table.removeHolder(replica)
         return .accepted
@@ -98,10 +102,17 @@ extension KeyStateMachine {
         guard (1...maximumHolders).contains(assignment.replicas.count) else {
             throw Refusal(.replicaCount, .count(maximumHolders))
         }
+        if !assignment.nonVoters.isEmpty {
+            try FeatureLevel.validate(FeatureLevel.nonVoters, inForce: table.featureLevel())
+            try ReplicaAssignment.validate(nonVoters: assignment.nonVoters, beside: assignment.replicas)
+        }
         // Known regions stay as they are: their jurisdictions never change.
         let added = regions.filter { region in !present.regions.contains { NameRules.same($0.name, region.name) } }
         var record = present.adopting(PlacementRecord(placement: present.placement, regions: present.regions + added))
         record.assignment = assignment
+        // A non-voter that leaves is a holder for a while longer, and must not begin to count for epochs.
+        record.leavingNonVoters =
+            present.nonVotingReplicas.filter { !assignment.contains($0) && table.holder($0) != nil }.sorted()
         try check(record)
         table.setPlacement(record)
         return .accepted

@@ -100,6 +100,8 @@ package struct PlacementRecord: Hashable, Sendable {
     /// Nil while the placement is open.
     package var restoration: Restoration?
     package var partialRestore: PartialRestore?
+    /// Holders that had no vote and are no longer assigned, sorted. From feature level `nonVoters` on.
+    package var leavingNonVoters: [UInt64] = []
 
     /// Nil while the placement is open.
     package var stage: Restoration.Stage? { restoration?.stage ?? (restoring.isEmpty ? nil : .loading) }
@@ -134,19 +136,6 @@ package struct PlacementRecord: Hashable, Sendable {
     package init(placement: Placement, regions: [Region]) {
         self.placement = placement
         self.regions = regions.sorted { NameRules.precedes($0.name, $1.name) }
-    }
-}
-
-/// The replicas that the directory wants, copied into the group's own log. It fences leaders whose directory lags
-/// behind: they cannot bring back a replica that has been told to wipe itself.
-package struct ReplicaAssignment: Hashable, Sendable {
-    /// Of the group's row in the directory.
-    package var version: UInt64
-    package var replicas: [UInt64]
-
-    package init(version: UInt64, replicas: [UInt64]) {
-        self.version = version
-        self.replicas = replicas
     }
 }
 

@@ -68,6 +68,7 @@ extension DirectoryGroup: StoredRow {
         self.init(
             id: proto.id, placement: try legal(proto.placement, PlacementName.init(_:)),
             replicas: proto.replicas, version: proto.version)
+        nonVoters = proto.nonVoters
         previous = proto.previous
         departures = try proto.departures.map(Departure.init(_:))
         if proto.founder != 0 { founder = Founder(replica: proto.founder, term: proto.foundingTerm) }
@@ -78,6 +79,7 @@ extension DirectoryGroup: StoredRow {
         row.id = id
         row.placement = placement.rawValue
         row.replicas = replicas
+        row.nonVoters = nonVoters
         row.version = version
         row.previous = previous
         row.departures = departures.map(\.proto)

@@ -62,6 +62,8 @@ extension DirectoryCommand.Body {
                 revocations: row.revocations.map(Revocation.init(_:)), lostStores: row.lostStores.map { [UInt8]($0) })
         case .restorePolicy(let row):
             self = .restorePolicy(try Policy(row.policy), backup: row.backup, isLast: row.last)
+        case .setGroupHolders(let row):
+            self = .setGroupHolders(id: row.id, voters: row.voters, nonVoters: row.nonVoters)
         }
     }
 
@@ -139,6 +141,12 @@ extension DirectoryCommand.Body {
             row.backup = backup
             row.last = isLast
             return .restorePolicy(row)
+        case .setGroupHolders(let id, let voters, let nonVoters):
+            var row = ProtoDirectoryCommandRow.SetGroupHolders()
+            row.id = id
+            row.voters = voters
+            row.nonVoters = nonVoters
+            return .setGroupHolders(row)
         }
     }
 }

@@ -63,6 +63,7 @@ extension PlacementRecord: StoredRow {
         generation = proto.generation
         if proto.hasRestoration { restoration = try Restoration(proto.restoration) }
         if proto.hasPartialRestore { partialRestore = try PartialRestore(proto.partialRestore) }
+        leavingNonVoters = proto.leavingNonVoters
     }
 
     package var proto: ProtoPlacementRecordRow {
@@ -75,17 +76,21 @@ extension PlacementRecord: StoredRow {
         row.generation = generation
         if let restoration { row.restoration = restoration.proto }
         if let partialRestore { row.partialRestore = partialRestore.proto }
+        row.leavingNonVoters = leavingNonVoters
         return row
     }
 }
 
 extension ReplicaAssignment: StoredRow {
-    package init(_ proto: ProtoAssignmentRow) { self.init(version: proto.version, replicas: proto.replicas) }
+    package init(_ proto: ProtoAssignmentRow) {
+        self.init(version: proto.version, replicas: proto.replicas, nonVoters: proto.nonVoters)
+    }
 
     package var proto: ProtoAssignmentRow {
         var row = ProtoAssignmentRow()
         row.version = version
         row.replicas = replicas
+        row.nonVoters = nonVoters
         return row
     }
 }

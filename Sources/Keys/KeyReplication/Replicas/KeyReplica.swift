@@ -91,7 +91,8 @@ package final class KeyReplica: ReplicatedStateMachine {
     }
 
     /// The second lock for members: a replica joins only if it is a holder, under jurisdictions that the placement
-    /// allows. Under an assignment members change towards it only, and nobody votes without the epoch keys.
+    /// allows. Under an assignment members change towards it only. Neither a non-voter nor a replica without the epoch
+    /// keys gets a vote.
     package func admits(_ change: MembershipProposal, in tables: inout TableTransaction) -> Bool? {
         var table = StoredKeyTable(cache)
         swap(&table.rows.transaction, &tables)
@@ -106,9 +107,10 @@ package final class KeyReplica: ReplicatedStateMachine {
                 enforcement == .off || record.placement.permits(jurisdictions: holder.jurisdictions)
             else { return false }
         }
-        if let assigned = table.placement()?.assignment?.replicas {
+        if let assigned = table.placement()?.assignment {
             let epochs = table.epochsInUse()
-            guard (change.added + change.promoted).allSatisfy({ assigned.contains($0.rawValue) }),
+            guard change.added.allSatisfy({ assigned.contains($0.rawValue) }),
+                change.promoted.allSatisfy({ assigned.replicas.contains($0.rawValue) }),
                 !change.removed.contains(where: { assigned.contains($0.rawValue) }),
                 !change.promoted.contains(where: { voter in epochs.contains { $0.isMissing(at: voter.rawValue) } })
             else { return false }

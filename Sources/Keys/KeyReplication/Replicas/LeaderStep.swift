@@ -19,8 +19,9 @@ package enum LeaderStep: Hashable, Sendable {
             self = .tellDirectory(.removePlacement(group.placement, group: group.id))
             return
         }
-        let holders = group.replicas.compactMap { Self.holder($0, in: state) }
-        guard holders.count == group.replicas.count else {
+        // Only nodes that have joined can be holders. A non-voter that has not is left out, and nothing waits for it.
+        let holders = group.holders.compactMap { Self.holder($0, in: state) }
+        guard holders.count(where: { group.replicas.contains($0.replica) }) == group.replicas.count else {
             // After a recovery, another survivor would serve what it had for as long as the lost nodes stay away.
             let admitted = holders.filter { view.holder($0.replica) != nil }.map { ReplicaID($0.replica) }
             guard !status.membership.isJoint else { return nil }
@@ -42,13 +43,13 @@ package enum LeaderStep: Hashable, Sendable {
         let epochs = view.openEpochs
         let waiting = group.replicas.filter { replica in epochs.contains { $0.isMissing(at: replica) } }
         let plan = MembershipPlan(
-            voters: group.replicas.map { ReplicaID($0) }, waiting: waiting.map { ReplicaID($0) },
+            of: group, view: view, waiting: waiting.map { ReplicaID($0) },
             domains: state.domains(placement.survive, of: status.membership))
         let step = plan.next(from: status)
         guard step != .wait else { return nil }
         if step != .done {
             self = .changeMembers(step)
-        } else if let former = view.holders.first(where: { !group.replicas.contains($0.replica) }) {
+        } else if let former = view.holders.first(where: { !group.holders.contains($0.replica) }) {
             // This entry also tells a majority that the change is committed, before the old voters may go.
             self = .propose(.removeHolder(replica: former.replica))
         } else if !group.isSettled {
@@ -72,16 +73,22 @@ package enum LeaderStep: Hashable, Sendable {
         of group: DirectoryGroup, _ placement: Placement, _ holders: [Holder], in state: DirectoryState, view: KeyView
     ) -> KeyCommand.Body? {
         guard let record = view.placement else {
-            return .initialize(placement: placement, regions: state.regions, holders: holders)
+            // Until there is an assignment, every holder counts as a voter.
+            let voters = holders.filter { group.replicas.contains($0.replica) }
+            return .initialize(placement: placement, regions: state.regions, holders: voters)
         }
         // Every node of the directory, so every holder, was asked before the directory's level rose.
         if let level = state.cluster?.featureLevel, view.featureLevel < level { return .raiseFeatureLevel(level) }
         if record.placement.version < placement.version { return .updatePlacement(placement, regions: state.regions) }
         if view.featureLevel >= FeatureLevel.reconfiguration, record.assignment?.version ?? 1 < group.version {
-            return .assignReplicas(
-                ReplicaAssignment(version: group.version, replicas: group.replicas), regions: state.regions)
+            let assignment = ReplicaAssignment(
+                version: group.version, replicas: group.replicas, nonVoters: group.nonVoters)
+            return .assignReplicas(assignment, regions: state.regions)
         }
-        return holders.first { view.holder($0.replica) == nil }.map { .admitHolder($0) }
+        // New non-voters wait for those that leave, or together they could take the room that new voters need.
+        let hasRoom = record.nonVoters(among: view.holders).count < PlacementLimits.nonVoters
+        let admissible = holders.filter { hasRoom || group.replicas.contains($0.replica) }
+        return admissible.first { view.holder($0.replica) == nil }.map { .admitHolder($0) }
     }
 
     private static func holder(_ replica: UInt64, in state: DirectoryState) -> Holder? {
@@ -94,6 +101,14 @@ package enum LeaderStep: Hashable, Sendable {
 }
 
 extension MembershipPlan {
+    /// For a placement's group. Its non-voters are learners for good, once the group's rows have them as holders.
+    package init(of group: DirectoryGroup, view: KeyView, waiting: [ReplicaID] = [], domains: [UInt16: String] = [:]) {
+        self.init(
+            voters: group.replicas.map { ReplicaID($0) },
+            learners: group.nonVoters.filter { view.holder($0) != nil }.map { ReplicaID($0) }, waiting: waiting,
+            domains: domains)
+    }
+
     /// For the directory's own group: the present incarnation of every node in service. Founders that have not
     /// registered stay as they are. An incarnation votes only after it has registered: until then it may be given to
     /// another disk.

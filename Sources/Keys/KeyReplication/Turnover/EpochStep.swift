@@ -11,6 +11,8 @@ package enum EpochStep: Hashable, Sendable {
     case begin(EpochNumber)
     /// Gives a holder the key, which may be the leader itself, and records its receipt.
     case deliver(EpochNumber, to: Holder)
+    /// As `deliver`, for a non-voter. The node goes on to the next step without waiting for the answer.
+    case offer(EpochNumber, to: Holder)
     case propose(KeyCommand.Body)
 
     /// The steps that are due, the most urgent first. A node takes the first one that it has not tried in this pass,
@@ -43,6 +45,8 @@ package enum EpochStep: Hashable, Sendable {
     private static func leading(_ view: KeyView, _ epochs: [Epoch], lacking: [EpochNumber], now: Int64) -> [EpochStep] {
         guard let placement = view.placement else { return [] }
         let holders = view.holders
+        let voters = placement.voters(among: holders)
+        let nonVoters = placement.nonVoters(among: holders)
         let needed = epochs.filter(\.isNeeded)
         var steps: [EpochStep] = []
         for epoch in needed {
@@ -52,7 +56,11 @@ package enum EpochStep: Hashable, Sendable {
                 continue
             }
             // All are tried before the activation, because a holder without the key cannot serve what it wraps.
-            for holder in holders where !epoch.receipts.contains(where: { $0.replica == holder.replica }) {
+            let received = epoch.receipts.map(\.replica)
+            for holder in nonVoters where !received.contains(holder.replica) {
+                steps.append(.offer(epoch.number, to: holder))
+            }
+            for holder in voters where !received.contains(holder.replica) {
                 steps.append(.deliver(epoch.number, to: holder))
             }
             if epoch.state == .pending, epoch.obstacle(holders: holders, in: placement) == nil {
@@ -71,12 +79,26 @@ package enum EpochStep: Hashable, Sendable {
         return steps
     }
 
-    /// Most epochs that wait for an absent holder. Further ones would only fill the others' stores.
+    /// Most epochs that wait for an absent voter. Further ones would only fill the others' stores.
     private static let maximumWaiting = 16
+    /// Most epochs that wait for anybody. A node keeps the keys of all its placements in one file of limited size.
+    package static let maximumKept = 256
+
+    /// Whether so many epochs wait for absent holders that no further one begins.
+    private static func isPaused(by epochs: [Epoch], in view: KeyView) -> Bool {
+        let active = epochs.filter { $0.state == .active }
+        guard active.count > maximumWaiting else { return false }
+        guard active.count <= maximumKept, let record = view.placement, !record.nonVotingReplicas.isEmpty else {
+            return true
+        }
+        let voters = record.voters(among: view.holders)
+        let waiting = active.count { epoch in voters.contains { !epoch.rewrapConfirmations.contains($0.replica) } }
+        return waiting > maximumWaiting
+    }
 
     private static func isOver(_ epoch: Epoch, of epochs: [Epoch], in view: KeyView, now: Int64) -> Bool {
         guard view.featureLevel >= FeatureLevel.keyLifecycle, let since = epoch.activatedAt,
-            epochs.count(where: { $0.state == .active }) <= maximumWaiting
+            !isPaused(by: epochs, in: view)
         else { return false }
         let record = view.lifecycle
         // A date far ahead came from a wrong clock, and must not put the turnover off.

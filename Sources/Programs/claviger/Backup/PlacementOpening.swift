@@ -93,9 +93,8 @@ struct PlacementOpening {
         for subject in lost { _ = try await client.setRevoked(true, subject: subject, reason: "repeated after a loss") }
         guard !lost.isEmpty, client.asksOthers else { return lost }
         // A holder answers once it has the list. One that does not answer here learns of it from the directory.
-        for holder in try await client.describeFederation().placements.first(where: { $0.name == placement })?.holders
-            ?? []
-        {
+        let described = try await client.describeFederation().placements.first { $0.name == placement }
+        for holder in described?.allHolders ?? [] {
             _ = try? await client.revocations(node: holder, timeout: .seconds(3))
         }
         return lost

@@ -80,7 +80,9 @@ struct PlacementRow: Encodable {
     let replicas: UInt32
     /// Nil if the answering node is older than 0.3.
     @Nullable var survive: String?
+    /// The voters, and the non-voters that can serve.
     let holders: [String]
+    let nonVoters: [String]
     @Nullable var leader: String?
     @Nullable var preferredRegion: String?
     let group: UInt64
@@ -92,6 +94,7 @@ struct PlacementRow: Encodable {
         replicas = placement.replicas
         survive = placement.survive.unlessEmpty
         holders = placement.holders
+        nonVoters = placement.nonVoters
         leader = survey.leader(of: placement).unlessEmpty
         preferredRegion = placement.preferredRegion.unlessEmpty
         group = placement.group
@@ -100,7 +103,7 @@ struct PlacementRow: Encodable {
 
     static let columns: [Column<PlacementRow>] = [
         Column("placement") { $0.name }, Column("jurisdictions") { $0.jurisdictions.joined(separator: ",") },
-        Column("replicas") { "\($0.replicas)" }, Column("holders") { $0.holders.joined(separator: ",") },
+        Column("replicas") { "\($0.replicas)" }, Column("holders") { $0.labelledHolders.joined(separator: ",") },
         Column("leader") { $0.leader ?? "-" }, Column("group") { "\($0.group)" },
         Column("staleness") { "\($0.maximumStalenessMilliseconds) ms" }, Column("survives") { $0.survival },
     ]
@@ -111,7 +114,7 @@ struct PlacementRow: Encodable {
         placement      \(name)
         jurisdictions  \(jurisdictions.joined(separator: ", "))
         replicas       \(replicas)
-        holders        \(holders.joined(separator: ", "))
+        holders        \(labelledHolders.joined(separator: ", "))
         leader         \(leader ?? "-")
         preferred      \(preferredRegion ?? "-")
         group          \(group)
@@ -120,11 +123,17 @@ struct PlacementRow: Encodable {
         """
     }
 
-    /// A placement that lacks holders, as after a recovery, does not meet its goal.
+    private var voters: [String] { holders.filter { !nonVoters.contains($0) } }
+
+    private var labelledHolders: [String] {
+        voters + nonVoters.map { "\($0) (non-voter\(holders.contains($0) ? "" : " without keys"))" }
+    }
+
+    /// A placement that lacks voters, as after a recovery, does not meet its goal.
     private var survival: String {
         guard let survive else { return "-" }
-        return holders.count < replicas
-            ? "not now: \(holders.count) of \(replicas) holders (goal: \(survive))" : survive
+        return voters.count < replicas
+            ? "not now: \(voters.count) of \(replicas) holders (goal: \(survive))" : survive
     }
 }
 

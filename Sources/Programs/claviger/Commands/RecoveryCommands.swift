@@ -13,7 +13,8 @@ struct RecoverCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "recover", abstract: "Recovers a placement that has permanently lost the majority of its holders.",
         discussion:
-            "Voters that do not answer are fenced. A fenced node stops serving as soon as it learns of the recovery.")
+            "Voters and non-voters that do not answer are fenced. A fenced node stops serving as soon as it learns of "
+            + "the recovery.")
 
     private typealias Plan = Claviger_V1_RecoverResponse
 

@@ -12,7 +12,7 @@ package struct HeadEvidence {
         let sources = sources.filter { !$0.placement.isEmpty }
         let placements = try await client.describeFederation().placements
         let holders = placements.filter { sources.map(\.placement).contains($0.name) }.flatMap { placement in
-            placement.holders.map { AuditSource(node: $0, placement: placement.name) }
+            placement.allHolders.map { AuditSource(node: $0, placement: placement.name) }
         }
         for source in sources where fresh {
             do throws(ClientError) {

@@ -25,6 +25,10 @@ package struct FederationStatus: Encodable {
         package let applied: UInt64?
         /// Why the replica takes no part any more; nil if it does.
         package let stopped: String?
+        /// Whether it is assigned to have no vote. Other replicas without a vote are learners that will get one.
+        package var isNonVoter = false
+        /// Of a non-voter that has answered: the committed entries that it has still to apply.
+        package var lag: UInt64?
     }
 
     /// The directory or a placement, from the answers of its replicas.
@@ -124,7 +128,19 @@ package struct FederationStatus: Encodable {
             leader: newest.stopped.isEmpty ? newest.leader.unlessEmpty : nil, term: newest.term, commit: commit,
             applied: applied,
             lag: commit > applied ? commit - applied : 0,
-            freshnessMilliseconds: freshness == .max ? nil : freshness, replicas: members)
+            freshnessMilliseconds: freshness == .max ? nil : freshness,
+            replicas: marking(placement?.nonVoters ?? [], among: members, commit: commit))
+    }
+
+    /// A non-voter that has not joined is no member yet, and is listed all the same.
+    private static func marking(_ nonVoters: [String], among members: [ReplicaRow], commit: UInt64) -> [ReplicaRow] {
+        let absent = nonVoters.filter { name in !members.contains { $0.node == name } }
+        return (members + absent.map { row(of: $0, isVoter: false, nil) }).map { member in
+            var member = member
+            member.isNonVoter = !member.isVoter && nonVoters.contains(member.node)
+            if member.isNonVoter { member.lag = member.applied.map { commit - min(commit, $0) } }
+            return member
+        }
     }
 
     private static func row(of node: String, isVoter: Bool, _ group: Claviger_V1_Group?) -> ReplicaRow {
@@ -154,8 +170,9 @@ extension FederationStatus {
 
     private static func text(_ replica: ReplicaRow) -> String {
         let applied = replica.applied.map { "\($0)" } ?? "?"
-        return
-            "\(replica.node)\(replica.isVoter ? "" : " learner") \(applied)\(replica.stopped == nil ? "" : " stopped")"
+        let role = replica.isVoter ? "" : replica.isNonVoter ? " non-voter" : " learner"
+        let lag = replica.lag.map { " lag \($0)" } ?? ""
+        return "\(replica.node)\(role) \(applied)\(lag)\(replica.stopped == nil ? "" : " stopped")"
     }
 }
 

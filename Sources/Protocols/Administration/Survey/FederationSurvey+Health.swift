@@ -13,7 +13,8 @@ extension FederationSurvey {
             id: Self.directoryGroup, placement: "", holders: described ?? federation.nodes.map(\.name))
         let placements = federation.placements.map {
             FederationHealth.Group(
-                id: $0.group, placement: $0.name, holders: $0.holders, survive: FailureDomain(rawValue: $0.survive))
+                id: $0.group, placement: $0.name, holders: $0.voters, survive: FailureDomain(rawValue: $0.survive),
+                nonVoters: $0.nonVoters)
         }
         return FederationHealth(
             nodes: federation.nodes.map(health(of:)), groups: [directory] + placements, featureLevel: featureLevel)

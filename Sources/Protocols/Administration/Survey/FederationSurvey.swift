@@ -125,7 +125,7 @@ extension FederationSurvey {
             },
             rules: federation.placements.map {
                 PlacementEvidence.Rule(
-                    placement: $0.name, jurisdictions: $0.jurisdictions, holders: $0.holders,
+                    placement: $0.name, jurisdictions: $0.jurisdictions, holders: $0.allHolders,
                     former: $0.wiping + $0.wiped + $0.abandoned)
             },
             nodes: federation.nodes.map { node in

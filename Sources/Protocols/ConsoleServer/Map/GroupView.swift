@@ -156,6 +156,7 @@ struct GroupView {
     /// Nil if the node has no part in the group.
     private func role(of node: String, isServing: Bool) -> MapPicture.Replica.Role? {
         let isListed = placement?.holders.contains(node) == true
+        if placement?.nonVoters.contains(node) == true, !health.voters.contains(node) { return .nonVoter }
         guard !replicas.isEmpty else { return isListed || health.voters.contains(node) ? .holder : nil }
         if isServing, node == leader { return .leader }
         if health.voters.contains(node) { return .voter }

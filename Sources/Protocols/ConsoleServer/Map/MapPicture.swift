@@ -22,7 +22,10 @@ package struct MapPicture: Encodable, Sendable {
     /// A replica of a group at one node.
     package struct Replica: Encodable, Sendable {
         /// `holder` stands where no replica has said who votes.
-        package enum Role: String, Encodable { case leader, voter, learner, holder }
+        package enum Role: String, Encodable {
+            case leader, voter, learner, holder
+            case nonVoter = "non-voter"
+        }
 
         package let node: String
         package let role: Role

@@ -39,7 +39,7 @@ enum SessionRoutes {
         Route("placements") { call in
             try await call.client.describeFederation().placements.map {
                 Placement(
-                    name: $0.name, jurisdictions: $0.jurisdictions, holders: $0.holders,
+                    name: $0.name, jurisdictions: $0.jurisdictions, holders: $0.allHolders,
                     isOpen: $0.isOpen(under: call.settings.jurisdictions))
             }
         },

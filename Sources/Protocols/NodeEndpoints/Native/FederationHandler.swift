@@ -147,6 +147,7 @@ package struct FederationHandler: NativeHandler {
             if let group = state.groups(of: placement.name).first {
                 message.group = group.id
                 message.holders = federation.holders(of: group, among: groups)
+                message.nonVoters = group.nonVoterNodes.compactMap { state.node($0)?.name }
                 let former = { (wanted: Departure.State) in
                     group.departures.filter { $0.state == wanted }.compactMap { state.node($0.node)?.name }
                 }
@@ -252,6 +253,7 @@ extension Claviger_V1_DescribeFederationResponse {
         shown.lineage = lineage
         shown.placements = placements.filter { names.contains($0.name) }.map { placement in
             var placement = placement
+            placement.nonVoters = placement.nonVoters.filter(placement.holders.contains)
             placement.wiping = []
             placement.wiped = []
             placement.abandoned = []

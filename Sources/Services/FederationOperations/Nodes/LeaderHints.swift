@@ -12,11 +12,12 @@ extension PeerService {
 }
 
 /// Who leads the groups that this node does not hold, as their holders say, so that every node can direct clients to
-/// the leader.
+/// the leader. It also learns which of their non-voters can serve.
 package final class LeaderHints: Sendable {
     private let core: NodeCore
     private let network: any PeerNetwork
     private let known = Mutex<[UInt64: UInt64]>([:])
+    private let serving = Mutex<[UInt64: [UInt64]]>([:])
     private let trigger = Trigger()
 
     /// How long holders are asked once a second after a hint was read, a peer came or went, or the directory changed.
@@ -25,6 +26,7 @@ package final class LeaderHints: Sendable {
     package init(core: NodeCore, network: any PeerNetwork) {
         self.core = core
         self.network = network
+        ServingNonVoters.serve(at: core)
         let cluster = core.cluster
         network.serve(.leaders) { _, _ in
             let statuses = cluster.publishedStatuses
@@ -39,6 +41,9 @@ package final class LeaderHints: Sendable {
         return known.withLock { $0[group] ?? 0 }
     }
 
+    /// The non-voters of the group that have the epoch keys in use; none when nobody has said.
+    func servingNonVoters(of group: UInt64) -> [UInt64] { serving.withLock { $0[group] ?? [] } }
+
     /// Keeps the hints up to date until cancelled: once a second while they are used or may change, else every 10.
     package func run() async {
         var activeUntil = ContinuousClock.now + Self.activeTime
@@ -47,6 +52,10 @@ package final class LeaderHints: Sendable {
             if hasFired { activeUntil = .now + Self.activeTime }
             let foreign = core.directory.state.groups.filter { core.placements[$0.placement] == nil }
             await ask(about: foreign)
+            for group in foreign where !group.nonVoters.isEmpty && !Task.isCancelled {
+                guard let replicas = await ServingNonVoters.ask(about: group, from: core) else { continue }
+                serving.withLock { $0[group.id] = replicas }
+            }
             return !foreign.isEmpty && .now < activeUntil ? .soon : .settled
         }
     }
@@ -55,7 +64,7 @@ package final class LeaderHints: Sendable {
     private func ask(about groups: [DirectoryGroup]) async {
         var asked: Set<UInt64> = []
         for group in groups {
-            guard let holder = group.replicas.first(where: { network.isConnected(to: ReplicaID($0)) }),
+            guard let holder = group.holders.first(where: { network.isConnected(to: ReplicaID($0)) }),
                 asked.insert(holder).inserted,
                 let bytes = try? await network.call(.leaders, on: ReplicaID(holder), body: [1], timeout: .seconds(1)),
                 let leaders = try? Self.decode(bytes)

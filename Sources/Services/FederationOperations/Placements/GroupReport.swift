@@ -38,7 +38,9 @@ package struct GroupReport: Hashable, Sendable {
         let own = core.cluster.replica
         let network = core.cluster.network
         // In any order, so that a silent holder does not stand first at every try.
-        for holder in Set(group.previous + group.replicas).shuffled().compactMap(state.node(replica:))
+        let voters = Set(group.previous + group.replicas)
+        let order = voters.shuffled() + group.nonVoters.filter { !voters.contains($0) }.shuffled()
+        for holder in order.compactMap(state.node(replica:))
         where core.locks.permit(region: holder.region, toHold: placement, by: .receive, in: state) {
             let replica = ReplicaID(holder.replica)
             guard replica == own || network.isConnected(to: replica) else { continue }

@@ -81,7 +81,7 @@ package final class PlacementController: Sendable {
             return try await removeIfSuperseded(kept, of: group)
         }
         let preference = Self.preference(of: placement, replicas: group.replicas, in: state)
-        if group.replicas.contains(own), core.placements[group.placement] == nil {
+        if group.holders.contains(own), core.placements[group.placement] == nil {
             if core.cluster.publishedStatus(of: GroupID(id))?.isFenced == true { try await removeReplica(of: group) }
             try await createReplica(group, placement: placement, preference: preference, in: state)
         }
@@ -146,10 +146,12 @@ package final class PlacementController: Sendable {
         guard runtime.status.isLeader, !runtime.status.isStopped else { return .settled }
         let state = core.directory.state.narrowed(toGroup: runtime.group.rawValue)
         guard let group = state.groups.first, !group.replicas.isEmpty, mustWipe(group) == nil else { return .settled }
-        let plan = MembershipPlan(voters: group.replicas.map { ReplicaID($0) })
+        let isDone = { (status: GroupStatus) in
+            MembershipPlan(of: group, view: runtime.view).next(from: status) == .done
+        }
         let next = { LeaderStep(for: group, in: state, view: runtime.view, status: $0) }
         if let known, .now < known.end, known.status.term == runtime.status.term,
-            plan.next(from: known.status) == .done, next(known.status) == nil
+            isDone(known.status), next(known.status) == nil
         {
             return .settled
         }
@@ -158,7 +160,7 @@ package final class PlacementController: Sendable {
         while runtime.status.isLeader, let status = await statuses.status(of: runtime.group) {
             guard let step = next(status) else {
                 // No event tells that a learner has caught up.
-                guard plan.next(from: status) == .done else { return .soon }
+                guard isDone(status) else { return .soon }
                 known = SettledMembers(status: status)
                 return .settled
             }
@@ -230,7 +232,7 @@ package final class PlacementController: Sendable {
     private func removeIfSuperseded(_ kept: PlacementRuntime, of group: DirectoryGroup) async throws(KMSError)
         -> NextPass
     {
-        for replica in group.replicas where replica != own {
+        for replica in group.holders where replica != own {
             guard await LogReport.ask(ReplicaID(replica), about: kept.group, from: core)?.isLeader == true,
                 kept.status.isFenced
             else { continue }

@@ -78,6 +78,10 @@ extension FederationService {
     private func plan(_ make: (TopologySteps.Observation) throws -> TopologySteps) async throws -> TopologySteps {
         var seen = TopologySteps.Observation(state: directory, members: await members())
         seen.unreachable = seen.state.nodes.filter { !isReachable($0) }.map(\.number)
+        for group in seen.state.groups where !group.nonVoters.isEmpty {
+            let serving = await ServingNonVoters.ask(about: group, from: core)
+            seen.servingNonVoters[group.id] = serving
+        }
         let groups = try make(seen).groupsToAsk
         seen.reports = await withTaskGroup(of: (UInt64, GroupReport?).self) { tasks in
             for group in groups {

@@ -138,6 +138,7 @@ extension TopologySteps {
         }
         let holders = topology.replicas(of: placement, keeping: group?.nodes.map(name) ?? [])
         let nodes = holders.map(\.number)
+        let nonVoters = placement.nonVoters.compactMap { topology.node(named: $0)?.number }
         let isMoved = Set(nodes) != Set(group?.nodes ?? [])
         let absent = nodes.filter { state.node($0)?.hasJoined != true }
         // A placement does not wait for nodes that only others need.
@@ -151,7 +152,8 @@ extension TopologySteps {
             if isMoved, !regions.contains(where: { $0.liesWithin(placement.servePlaintextAt) }) {
                 refuse("\(path) replicas at: [\(names(nodes))]", because: "none of them may serve plaintext")
             }
-            move(group, to: nodes)
+            move(group, to: nodes, nonVoters: nonVoters)
+            awaitService(by: nonVoters, of: group)
             if interim != nil { raiseGoalAfterMove(to: wanted) }
             return
         }
@@ -160,6 +162,7 @@ extension TopologySteps {
         if let reason = placement.policy.flatMap(policyProblem) { refuse("\(path).policy", because: reason) }
         awaitNodes(absent)
         add(phase, "create the \(text)", .createGroup(wanted.name, replicas: nodes.map(replica)))
+        addAfterFounding(nonVoters: nonVoters, to: wanted.name)
     }
 
     private func isStored(_ rule: KeyModel.Placement?) -> Bool {

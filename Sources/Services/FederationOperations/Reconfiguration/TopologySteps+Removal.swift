@@ -3,8 +3,8 @@ import Sovereignty
 
 /// The steps that take one node out of the federation, without a file.
 extension TopologySteps {
-    /// Its replicas and its vote go to `successor`, or else each to the node that suits best. There are no steps for a
-    /// node that was removed before.
+    /// Its replicas and its vote go to `successor`, or else each to the node that suits best. A replica without a
+    /// vote goes only to a `successor`. There are no steps for a node that was removed before.
     package init(from seen: Observation, removing name: String, successor: String?, for caller: Caller) throws(KMSError)
     {
         try self.init(seen, for: caller)
@@ -27,7 +27,34 @@ extension TopologySteps {
         }
         remove([node])
         handOnVote(of: node, to: candidates, mayShrink: successor == nil)
-        for group in state.groups where group.involves(node.number) { handOn(group, of: node, to: candidates) }
+        for group in state.groups where group.involves(node.number) {
+            if group.nonVoterNodes.contains(node.number) {
+                handOn(nonVoter: node, of: group, to: successor == nil ? nil : candidates.first)
+            } else {
+                // The topology names a non-voter, so it gets a vote only if the operator names it too.
+                let heirs = candidates.filter { successor != nil || !group.nonVoterNodes.contains($0.number) }
+                handOn(group, of: node, to: heirs)
+            }
+        }
+    }
+
+    private mutating func handOn(nonVoter node: DirectoryNode, of group: DirectoryGroup, to heir: DirectoryNode?) {
+        let others = group.nonVoterNodes.filter { $0 != node.number }
+        guard let heir, !group.holderNodes.contains(heir.number), let placement = state.placement(group.placement)
+        else { return move(group, to: group.nodes, nonVoters: others) }
+        guard mayHold(heir, placement) else {
+            let places = placement.regions.isEmpty ? placement.allowedJurisdictions : placement.regions
+            return refuse(
+                "placements.\(placement.name) non-voter at \(node.name)",
+                because: "node \(heir.name) is not in \(Self.list(places)): name another node, or remove the non-voter "
+                    + "from the topology first")
+        }
+        move(group, to: group.nodes, nonVoters: others + [heir.number])
+    }
+
+    private func mayHold(_ node: DirectoryNode, _ placement: Placement) -> Bool {
+        let isPermitted = state.region(named: node.region).map(placement.permits(region:)) == true
+        return isPermitted && (placement.regions.isEmpty || placement.regions.contains(node.region))
     }
 
     private func count(_ nodes: [UInt16], in region: String) -> Int { nodes.count { state.node($0)?.region == region } }
@@ -45,7 +72,7 @@ extension TopologySteps {
         let rank = { (candidate: DirectoryNode) in
             (
                 count(others, in: candidate.region), candidate.region == node.region ? 0 : 1,
-                state.groups.count { $0.nodes.contains(candidate.number) }
+                state.groups.count { $0.holderNodes.contains(candidate.number) }
             )
         }
         return candidates.filter { !others.contains($0.number) }.min { rank($0) < rank($1) }?.number
@@ -78,20 +105,18 @@ extension TopologySteps {
     private mutating func handOn(_ group: DirectoryGroup, of node: DirectoryNode, to candidates: [DirectoryNode]) {
         let others = group.nodes.filter { $0 != node.number }
         guard others != group.nodes, let placement = state.placement(group.placement) else {
-            return move(group, to: others)
+            return move(group, to: others, nonVoters: group.nonVoterNodes)
         }
         let servesPlaintext = { [state] (name: String?) in
             name.flatMap(state.region(named:)).map(placement.permitsPlaintext(region:)) ?? false
         }
         let isServed = others.contains { servesPlaintext(state.node($0)?.region) }
         let suitable = candidates.filter { candidate in
-            let isPermitted = state.region(named: candidate.region).map(placement.permits(region:)) == true
-            let isInChosenRegion = placement.regions.isEmpty || placement.regions.contains(candidate.region)
             let isSpread =
                 !placement.survive.covers(.region)
                 || hasRoom(for: candidate, beside: others, of: placement.replicas, surviving: placement.survive)
             let keepsPlaintextServed = isServed || servesPlaintext(candidate.region)
-            return isPermitted && isInChosenRegion && isSpread && keepsPlaintextServed
+            return mayHold(candidate, placement) && isSpread && keepsPlaintextServed
         }
         guard let heir = best(of: suitable, for: node, beside: others) else {
             let places = placement.regions.isEmpty ? placement.allowedJurisdictions : placement.regions
@@ -105,6 +130,6 @@ extension TopologySteps {
                     + "survives the loss of a "
                     + placement.survive.rawValue + advice)
         }
-        move(group, to: others + [heir])
+        move(group, to: others + [heir], nonVoters: group.nonVoterNodes.filter { $0 != heir })
     }
 }

@@ -50,6 +50,8 @@ package struct TopologySteps: Sendable {
         package var unreachable: [UInt16] = []
         /// The reports of the groups in `groupsToAsk` that answered, by group.
         package var reports: [UInt64: GroupReport] = [:]
+        /// The non-voters that have the epoch keys in use, for each group with non-voters that has said so.
+        package var servingNonVoters: [UInt64: [UInt64]] = [:]
         /// Whether this rehearses a federation's first topology. The real call raises the feature level first.
         package var awaitsFirstLevel = false
 
@@ -200,34 +202,44 @@ package struct TopologySteps: Sendable {
         return seen.reports[group.id]
     }
 
-    /// Brings a group to these nodes, from wherever it stands on its way.
-    mutating func move(_ group: DirectoryGroup, to nodes: [UInt16]) {
+    /// Brings a group to these voters and non-voters, from wherever it stands on its way.
+    mutating func move(_ group: DirectoryGroup, to nodes: [UInt16], nonVoters: [UInt16]) {
         let placement = group.placement
         let present = group.nodes
-        if Set(nodes) != Set(present) {
-            let difference = "placements.\(placement) replicas at: [\(names(present))] -> [\(names(nodes))]"
-            guard reconfigure("~", difference) else { return }
-            awaitNodes(nodes.filter { !present.contains($0) })
-            for node in nodes where [.released, .abandoned].contains(group.departure(of: node)?.state) {
-                add(.awaitNodes, "wait until node \(name(node)) has wiped its former replica of placement \(placement)")
-            }
-            _ = report(of: group)
-            add(
-                .move, "assign placement \(placement) to \(names(nodes))",
-                .propose(.setGroupReplicas(id: group.id, replicas: nodes.map(replica))))
-        }
+        let areVotersNew = Set(nodes) != Set(present)
+        let areNonVotersNew = Set(nonVoters) != Set(group.nonVoterNodes)
+        let difference = "placements.\(placement) replicas at: [\(names(present))] -> [\(names(nodes))]"
+        if areVotersNew, !reconfigure("~", difference) { return }
+        if areNonVotersNew, !reconfigure(nonVotersOf: placement, from: group.nonVoterNodes, to: nonVoters) { return }
+        if areVotersNew || areNonVotersNew { assign(group, to: nodes, nonVoters: nonVoters) }
         let held = group.isSettled ? present : group.previous.map { ReplicaID($0).node }
         let joining = nodes.filter { !held.contains($0) }
-        let leaving = (present + group.departures.filter { $0.state == .leaving }.map(\.node)).filter {
-            !nodes.contains($0)
+        let leaving = (group.holderNodes + group.departures.filter { $0.state == .leaving }.map(\.node)).filter {
+            !(nodes + nonVoters).contains($0)
         }
         if !joining.isEmpty {
             add(.awaitMoves, "placement \(placement): copy rows and epoch keys to \(names(joining)), as learners")
         }
-        if !(joining + leaving).isEmpty {
+        if !joining.isEmpty || (present + held).contains(where: { !nodes.contains($0) }) {
             add(.awaitMoves, "placement \(placement): change the voters to \(names(nodes))")
+        } else if !leaving.isEmpty {
+            add(.awaitMoves, "placement \(placement): take \(names(leaving)) out of the group")
         }
-        awaitWipes(of: group, staying: nodes)
+        awaitWipes(of: group, staying: nodes + nonVoters)
+    }
+
+    private mutating func assign(_ group: DirectoryGroup, to nodes: [UInt16], nonVoters: [UInt16]) {
+        let placement = group.placement
+        // A voter that is down may lose its vote, but no node that is down gets a replica or a vote.
+        awaitNodes(nodes.filter { !group.nodes.contains($0) } + nonVoters.filter { !group.holderNodes.contains($0) })
+        for node in nodes + nonVoters where [.released, .abandoned].contains(group.departure(of: node)?.state) {
+            add(.awaitNodes, "wait until node \(name(node)) has wiped its former replica of placement \(placement)")
+        }
+        _ = report(of: group)
+        let others = nonVoters.isEmpty ? "" : ", and without a vote to \(names(nonVoters))"
+        add(
+            .move, "assign placement \(placement) to \(names(nodes))\(others)",
+            .propose(group.assigning(voters: nodes.map(replica), nonVoters: nonVoters.map(replica))))
     }
 
     private mutating func awaitWipes(of group: DirectoryGroup, staying: [UInt16]) {

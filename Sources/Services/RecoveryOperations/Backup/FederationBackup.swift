@@ -41,7 +41,7 @@ package struct FederationBackup: Sendable {
                 operators: try (state.cluster?.operators ?? []).map { try SPIFFEID($0) },
                 regions: state.regions.map { .init(name: $0.name, cloud: $0.cloud, jurisdictions: $0.jurisdictions) },
                 nodes: try nodes(of: state), directoryVoters: named.compactMap { state.node($0)?.name },
-                placements: state.placements.map(placement), timing: file.timing)
+                placements: state.placements.map { placement($0, in: state) }, timing: file.timing)
             return "# The directory knows no metrics ports and no addresses to listen on: check those.\n"
                 + topology.text
         } catch {
@@ -56,7 +56,7 @@ package struct FederationBackup: Sendable {
             FederationTopology.Placement(
                 name: $0.name, jurisdictions: $0.jurisdictions, replicas: $0.replicas, regions: $0.regions,
                 leaderPreference: $0.leaderPreference, survive: $0.survive, maxStaleness: $0.maxStaleness,
-                servePlaintextAt: $0.servePlaintextAt)
+                servePlaintextAt: $0.servePlaintextAt, nonVoters: $0.nonVoters)
         }
         return try FederationTopology(
             clusterName: file.clusterName, clusterID: file.clusterID, trustDomain: file.trustDomain,
@@ -81,11 +81,12 @@ package struct FederationBackup: Sendable {
         }
     }
 
-    private func placement(_ rule: Placement) -> FederationTopology.Placement {
+    private func placement(_ rule: Placement, in state: DirectoryState) -> FederationTopology.Placement {
         FederationTopology.Placement(
             name: rule.name.rawValue, jurisdictions: rule.allowedJurisdictions, replicas: rule.replicas,
             regions: rule.regions, leaderPreference: rule.leaderPreference,
             survive: rule.survive, maxStaleness: .milliseconds(rule.maxStaleness),
-            servePlaintextAt: rule.servePlaintextAt)
+            servePlaintextAt: rule.servePlaintextAt,
+            nonVoters: state.groups(of: rule.name).flatMap(\.nonVoterNodes).compactMap { state.node($0)?.name })
     }
 }

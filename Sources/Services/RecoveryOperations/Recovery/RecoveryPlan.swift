@@ -23,7 +23,7 @@ package struct RecoveryPlan: Sendable {
     package let group: UInt64
     /// The one with the most advanced log first: it has all that any of them knows to be committed.
     package var survivors: [(node: String, log: LogReport)] = []
-    /// Voters that do not answer.
+    /// Voters and non-voters that do not answer.
     package var lost: [String] = []
     /// Every write that was acknowledged before this time is here; zero if not known.
     package var confirmedAt: Int64 = 0
@@ -56,6 +56,9 @@ extension RecoveryPlan {
             let left = other.nodes.compactMap(state.node(_:)).filter { !isGone($0) }
             // One that was recovered already goes on with its survivor until the others are back.
             let isRecovered = !other.isSettled && left.contains { $0.replica == other.founder?.replica }
+            for node in nodes where isGone(node) && other.nonVoterNodes.contains(node.number) {
+                warnings.append("placement \(other.placement) loses its non-voter \(node.name) too")
+            }
             guard !hit.isEmpty, !isRecovered else { continue }
             let names = hit.joined(separator: ", ")
             guard left.count <= other.nodes.count / 2 else {

@@ -37,7 +37,10 @@ package final class RecoveryService: Sendable {
             var plan = plan(survey, of: group, at: runtime)
             if let runtime { plan.count(request.approvals, at: runtime, of: core, requester: context.principal) }
             let best = plan.survivors[0]
-            if let runtime, best.node == core.node, let problem = missingEpochKey(at: runtime, survey) {
+            if let runtime, best.node == core.node, survey.isAtNonVoter {
+                try await NonVoterRecovery(runtime: runtime, core: core).check(among: survey)
+                plan.warnings.append("node \(core.node) is a non-voter, and votes until the placement has voters again")
+            } else if let runtime, best.node == core.node, let problem = missingEpochKey(at: runtime, survey) {
                 guard request.opening.holds else {
                     throw KMSError(reason: .epochKeyLost, problem)
                 }
@@ -187,7 +190,7 @@ package final class RecoveryService: Sendable {
 
     // MARK: Going on
 
-    /// The lost voters are fenced first, so that they cannot form a second majority with the old members.
+    /// The lost holders are fenced first, so that they cannot form a second majority with the old members.
     private func recover(
         _ runtime: PlacementRuntime, _ survey: SurvivorSurvey, opening: Restoration.Opening, asOf time: Int64,
         in context: RequestContext

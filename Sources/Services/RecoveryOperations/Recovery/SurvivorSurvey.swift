@@ -8,13 +8,17 @@ import ServiceCore
 
 /// What is left of a group, as one node finds it by asking every node that holds it or held it.
 struct SurvivorSurvey {
-    /// The most advanced log first.
+    /// The most advanced log first. Of equal logs, a voter's comes first.
     private(set) var survivors: [(node: String, log: LogReport)] = []
-    /// Voters that do not answer.
+    /// Voters and non-voters that do not answer. A non-voter may have followed the lost majority, and so have writes
+    /// and epoch keys of which the new history knows nothing. Its fence keeps the former, and has receipts wait for
+    /// the latter.
     private(set) var lost: [(node: String, replica: ReplicaID)] = []
-    /// Learners that do not answer. They are not fenced, since they cannot form a majority.
+    /// Other learners that do not answer. They are not fenced, since they cannot form a majority.
     private(set) var silentLearners: [String] = []
     private(set) var hasMajority = false
+    /// Whether the node that asks is a non-voter, by the directory or by its own rows.
+    private(set) var isAtNonVoter = false
 
     /// `name` names the group in errors.
     init(of group: GroupID, named name: String, at core: NodeCore) async throws(KMSError) {
@@ -25,13 +29,19 @@ struct SurvivorSurvey {
             isKept || status.stopped == nil && status.membership.contains(cluster.replica)
         else { throw KMSError(.stale, "node \(core.node) has no data of \(name)") }
         let members = status.membership
+        let row = state.group(group.rawValue)
+        let nonVoters = Self.nonVoters(of: row, at: core)
+        let unknown = nonVoters.isEmpty ? [] : Self.holders(of: row, beside: members, at: core)
+        isAtNonVoter = nonVoters.contains(cluster.replica.node)
         var working: [ReplicaID] = []
-        for replica in Set(members.replicas).sorted() {
+        for replica in Set(members.replicas + unknown).sorted() {
             let entry = state.node(replica.node)
             let node = entry?.name ?? "number \(replica.node)"
             // A node that was fenced may be back as its next incarnation, with the replica that it had.
             let isOwn = replica.sharesNode(with: cluster.replica)
             let present = isOwn ? cluster.replica : max(replica, entry.map { ReplicaID($0.replica) } ?? replica)
+            let isVoter = members.voters.contains(replica) || members.votersOutgoing.contains(replica)
+            let isNonVoter = nonVoters.contains(replica.node) && row?.involves(replica.node) == true
             let log = await LogReport.ask(present, about: group, from: core)
             if let log, log.isFenced || present == replica {
                 if !survivors.contains(where: { $0.node == node }) { survivors.append((node, log)) }
@@ -44,7 +54,7 @@ struct SurvivorSurvey {
                     reason: .nodeReturning,
                     "node \(node) is coming back with its stores, which may be ahead: wait for it, or discard "
                         + "those stores with `claviger node rejoin \(node)`")
-            } else if members.voters.contains(replica) || members.votersOutgoing.contains(replica) {
+            } else if isVoter || isNonVoter || unknown.contains(replica) {
                 guard present != replica || !cluster.network.isConnected(to: replica) else {
                     throw KMSError(
                         reason: .nodeStillRunning,
@@ -58,6 +68,28 @@ struct SurvivorSurvey {
         hasMajority = [members.voters, members.votersOutgoing].allSatisfy { voters in
             voters.isEmpty || voters.count(where: working.contains) > voters.count / 2
         }
-        survivors.sort { ($0.log.position, $1.node) > ($1.log.position, $0.node) }
+        // Every survivor must come to the same order, so only the directory says who has no vote here.
+        let last = (row?.nonVoterNodes ?? []).compactMap { state.node($0)?.name }
+        let rank = { (node: String) in last.contains(node) ? 0 : 1 }
+        survivors.sort { ($0.log.position, rank($0.node), $1.node) > ($1.log.position, rank($1.node), $0.node) }
+    }
+
+    /// The numbers of the nodes that the directory or this node's rows have as non-voters.
+    private static func nonVoters(of row: DirectoryGroup?, at core: NodeCore) -> [UInt16] {
+        guard let row else { return [] }
+        let recorded = core.placements[row.placement]?.view.placement?.nonVotingReplicas ?? []
+        return row.nonVoterNodes + recorded.map { ReplicaID($0).node }
+    }
+
+    /// The holders of which this replica has not heard. Nothing waits for a non-voter, so it can miss whole moves, and
+    /// it can join and get ahead while a voter is away.
+    private static func holders(of row: DirectoryGroup?, beside members: Membership, at core: NodeCore) -> [ReplicaID] {
+        guard let row else { return [] }
+        let state = core.directory.state
+        let known = members.replicas.map(\.node)
+        return (row.holders + row.previous).compactMap { state.node(ReplicaID($0).node) }
+            .filter { !$0.isRemoved && !known.contains($0.number) }
+            .filter { $0.hasJoined || core.cluster.isReturningWithStores($0) }
+            .map { ReplicaID($0.replica) }
     }
 }

@@ -16,6 +16,14 @@ struct GroupFounder: Sendable {
         let state = try await confirmedDirectory()
         guard runtime.status.lastIndex == .zero else { return try await checkWorking(runtime, for: backup) }
         try await checkOthersAreEmpty(runtime, for: backup)
+        // A non-voter hands the lead over at once, and the next leader would open the placement before it is closed.
+        if let group = state.group(runtime.group.rawValue), group.nonVoters.contains(own) {
+            let voters = group.nodes.compactMap { state.node($0)?.name }.joined(separator: ", ")
+            throw KMSError(
+                .invalidRequest,
+                "node \(core.node) is a non-voter of placement \(runtime.name): release the shares to one of "
+                    + "\(voters), and restore there")
+        }
         guard let founder = state.group(runtime.group.rawValue)?.founder, founder.replica != own,
             let rival = state.node(replica: founder.replica), replicas(of: runtime).contains(founder.replica)
         else { return }
@@ -97,11 +105,15 @@ struct GroupFounder: Sendable {
             .generationConflict, "another restore is beginning at node \(node): let it finish, or retry the command")
     }
 
-    /// The present incarnations of all nodes that hold the group or held it lately.
+    /// The present incarnations of all nodes that hold the group or held it lately. A non-voter may have the last copy,
+    /// so it is left out only if its disk was given up and it has not come back.
     private func replicas(of runtime: PlacementRuntime) -> [UInt64] {
         let state = core.directory.state
         let group = state.group(runtime.group.rawValue)
-        let all = Set((group?.previous ?? []) + (group?.replicas ?? []))
+        let nonVoters = (group?.nonVoters ?? []).filter { replica in
+            state.node(replica: replica).map { $0.hasJoined || core.cluster.isReturningWithStores($0) } ?? false
+        }
+        let all = Set((group?.previous ?? []) + (group?.replicas ?? []) + nonVoters)
         return all.filter { state.node(replica: $0) != nil }.sorted()
     }
 

@@ -47,10 +47,12 @@ package struct SecretScheduler: Sendable {
 
     /// Nil unless this node may make the placement's values.
     private func turn(at runtime: PlacementRuntime) -> Int? {
-        guard runtime.view.damage == nil, let rule = runtime.view.placement?.placement else { return nil }
+        guard runtime.view.damage == nil, let record = runtime.view.placement else { return nil }
+        // Each holder waits for those before it, and no voter may wait for a non-voter.
+        let holders = runtime.view.holders
         return ScheduleTimer.turn(
-            of: core.cluster.replica.rawValue, leader: runtime.status.leader.rawValue, among: runtime.view.holders,
-            under: rule)
+            of: core.cluster.replica.rawValue, leader: runtime.status.leader.rawValue,
+            among: record.voters(among: holders) + record.nonVoters(among: holders), under: record.placement)
     }
 
     private func renew(_ schedules: [ScheduleTimer.Due], at runtime: PlacementRuntime) async -> [Failure] {

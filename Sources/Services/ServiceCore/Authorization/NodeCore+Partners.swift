@@ -70,7 +70,7 @@ extension NodeCore {
     /// A client may know this node as a holder, and must then go on to the other holders.
     private func isArrivingAtOrLeaving(_ name: PlacementName) -> Bool {
         directory.state.groups(of: name).contains {
-            $0.replicas.contains(cluster.replica.rawValue) || $0.departure(of: cluster.replica.node) != nil
+            $0.holders.contains(cluster.replica.rawValue) || $0.departure(of: cluster.replica.node) != nil
         }
     }
 }

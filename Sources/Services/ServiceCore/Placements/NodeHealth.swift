@@ -11,7 +11,7 @@ package struct NodeHealth: Sendable {
 
     /// The placements that this node holds, and those that the directory has assigned to it, by name.
     package var assignedPlacements: [PlacementName] {
-        let assigned = core.directory.state.groups.filter { $0.replicas.contains(core.cluster.replica.rawValue) }
+        let assigned = core.directory.state.groups.filter { $0.holders.contains(core.cluster.replica.rawValue) }
         return Set(assigned.map(\.placement) + core.placements.all.map(\.name)).sorted()
     }
 

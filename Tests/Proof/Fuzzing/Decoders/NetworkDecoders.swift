@@ -14,7 +14,7 @@ import UnaryGRPC
 /// Framing: what stands between a connection's bytes and the messages in them.
 enum NetworkDecoders {
     static let all =
-        [peerStream, grpcBody, grpcHead, grpcTimeout, grpcMessage, peerBody, leaders, addressBook, token]
+        [peerStream, grpcBody, grpcHead, grpcTimeout, grpcMessage, peerBody, leaders, nonVoters, addressBook, token]
         + FrameDecoders.all + PullDecoders.all
 
     private static func pieces(_ input: [UInt8], _ size: Int) -> [ByteBuffer] {
@@ -174,6 +174,12 @@ enum NetworkDecoders {
         for number in leaders.rows.flatMap({ $0 }) { body.number(number) }
         return body.bytes
     }
+
+    private static let nonVoters = FuzzedDecoder(
+        "serving-non-voters", from: "another node", isCanonical: true,
+        seeds: { [PeerBodyWriter(numbers: [0]).bytes, PeerBodyWriter(numbers: [2, 65537, 131_073]).bytes] },
+        decode: { try ServingNonVoters.decode($0) },
+        encode: { (replicas: [UInt64]) in PeerBodyWriter(numbers: [UInt64(replicas.count)] + replicas).bytes })
 
     private static let addressBook = FuzzedDecoder(
         "address-book", from: "another node", isCanonical: false,

@@ -63,7 +63,7 @@ extension SimulatedFederation {
         for work in manager.work {
             let voters = work.group == SimulationPlan.directory ? target.voters : work.desired
             guard 2 * voters.count(where: lost.contains) > voters.count else { continue }
-            if work.desired.allSatisfy(lost.contains) {
+            if work.holders.allSatisfy(lost.contains) {
                 disaster.toRestore.append(work.group)
                 checker.groups[work.group]?.wraps.isFollowed = false
             } else {
@@ -93,10 +93,11 @@ extension SimulatedFederation {
     private func isSurvivable(_ lost: [Int]) -> Bool {
         let survivors = nodes.filter { !lost.contains($0.number) }
         guard survivors.allSatisfy({ $0.directory.state.groups.count == plan.placements.count }) else { return false }
+        guard survivors.allSatisfy(knowsNonVoters(at:)) else { return false }
         return plan.placements.allSatisfy { placement in
             let group = placement.group
             guard disaster.backups[group] != nil, let newest = checker.groups[group]?.wraps.view else { return false }
-            return survivors.filter { placement.holders.contains($0.number) }.allSatisfy { node in
+            return survivors.filter { manager.holders(group).contains($0.number) }.allSatisfy { node in
                 guard let holder = node.holder(of: group) else { return false }
                 let needed = (holder.view.openEpochs + newest.openEpochs).filter(\.isNeeded)
                 return holder.view.featureLevel >= FeatureLevel.safeRestores

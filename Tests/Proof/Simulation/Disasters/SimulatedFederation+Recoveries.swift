@@ -55,13 +55,15 @@ extension SimulatedFederation {
     /// The most advanced survivor goes on. Operators wait until every survivor answers.
     private func recover(_ job: Disaster.Job) {
         let group = job.group
-        let survivors = manager.desired(group).map { node($0) }.filter { !$0.isGivenUp }
+        let survivors = manager.holders(group).map { node($0) }.filter { !$0.isGivenUp }
         guard let node = survivors.max(by: { $0.lastPosition(of: group) < $1.lastPosition(of: group) }),
             survivors.allSatisfy({ answers($0, node) && $0.published(of: group)?.isLeader == false }),
             let published = node.published(of: group), let members = node.core?.status(of: group)?.membership
         else { return }
         let quietSince = max(published.freshAt, node.clock.local(node.startedAt))
-        let lost = members.allVoters.filter { voter in !survivors.contains { $0.replica == voter } }
+        let nonVoters = manager.work[manager.place(of: group)].nonVoters.map { self.node($0).replica }
+        let lost = (members.allVoters + nonVoters).filter { holder in !survivors.contains { $0.replica == holder } }
+        guard !nonVoters.contains(node.replica) || hasKeysForRecovery(of: group, at: node) else { return }
         guard node.clock.local(now) >= quietSince + Self.patienceOfRecovery, !lost.isEmpty else { return }
         let last = node.lastPosition(of: group)
         let highest = survivors.compactMap { $0.published(of: group)?.term }.max() ?? .zero
@@ -96,6 +98,7 @@ extension SimulatedFederation {
 
     private func found(_ job: Disaster.Job, at node: SimulatedNode) {
         let group = job.group
+        guard manager.desired(group).contains(node.number) else { return }
         guard node.lastPosition(of: group) == .zero, areOthersEmpty(group, seenBy: node),
             let term = disaster.backups[group]?.last?.origin.position.term
         else { return }
@@ -111,7 +114,7 @@ extension SimulatedFederation {
     private func areOthersEmpty(_ group: GroupID, seenBy node: SimulatedNode) -> Bool {
         let state = node.directory.state
         guard let row = state.group(group.rawValue) else { return false }
-        return (row.previous + row.replicas).filter { state.node(replica: $0) != nil }.allSatisfy { replica in
+        return (row.previous + row.holders).filter { state.node(replica: $0) != nil }.allSatisfy { replica in
             let peer = self.node(SimulatedNode.number(of: ReplicaID(replica)))
             return peer.replica.rawValue == replica && answers(peer, node) && peer.place(of: group) != nil
                 && peer.lastPosition(of: group) == .zero

@@ -33,6 +33,7 @@ extension SimulatedFederation {
         guard history.isFollowed else { return }
         // A key in one cloud is mostly on too few disks as well, and only the first violation is reported.
         if plan.hasClouds { checkEpochClouds(in: group, history) }
+        if plan.hasNonVoters { checkEpochVotes(in: group, history) }
         checkActivation(in: group, history)
         let holders = view.holders.map { ReplicaID($0.replica) }
         if view.featureLevel >= FeatureLevel.keyLifecycle { history.holders.formUnion(holders) }
@@ -140,6 +141,7 @@ extension SimulatedFederation {
             checker.require(now >= known.destructibleFrom ?? .max, "I34", "\(name) was destroyed before its deadline")
         }
         if !known.isReceiptComplete {
+            if plan.hasNonVoters { checkReceipt(of: version, named: name, key: known.key, in: group, history) }
             guard history.view.receipt(for: version)?.goneFromStores != nil else { return }
             known.isReceiptComplete = true
             events.note(.receiptCompleted)

@@ -15,6 +15,7 @@ extension SimulatedFederation {
             return
         }
         if plan.hasClouds { checkCloudGoal(of: group, with: members) }
+        if plan.hasNonVoters { checkVotes(in: group, from: known.value, to: members) }
         // A group that was founded for a restore has no epoch at first.
         guard checker.groups[group]?.wraps.view.epochStatus.current != nil else { return }
         for voter in members.voters where !known.value.allVoters.contains(voter) {
@@ -77,6 +78,7 @@ extension SimulatedFederation {
 
     private func count(from old: DirectoryGroup, to new: DirectoryGroup?) {
         guard let new else { return events.note(.placementRemoved) }
+        countNonVoters(from: old, to: new)
         for departure in new.departures
         where departure.state == .wiped && old.departure(of: departure.node) != departure {
             events.note(.replicaWiped)

@@ -106,6 +106,9 @@ extension SimulatedFederation {
                 next()
             }
         case .deliver(let number, let receiver): deliver(number, to: receiver, from: holder, then: next)
+        case .offer(let number, let receiver):
+            deliver(number, to: receiver, from: holder) {}
+            next()
         case .propose(.maintenance(.confirmRewrap)) where !wrapper.opensAllTenantKeys: next()
         case .propose(let body): propose(body, at: holder) { _ in next() }
         }

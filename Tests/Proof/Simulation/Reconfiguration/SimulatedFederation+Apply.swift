@@ -56,12 +56,14 @@ extension SimulatedFederation {
                 var placement = state.placement(group.placement)
             else { return nil }
             let replicas = work.desired.compactMap { state.node(UInt16($0))?.replica }.sorted()
-            guard replicas.count == work.desired.count else { return nil }
+            let nonVoters = work.nonVoters.compactMap { state.node(UInt16($0))?.replica }.sorted()
+            guard replicas.count + nonVoters.count == work.holders.count else { return nil }
             if placement.replicas != replicas.count {
                 placement.replicas = replicas.count
                 return .putPlacement(placement)
             }
-            return replicas == group.replicas ? nil : .setGroupReplicas(id: group.id, replicas: replicas)
+            let isAssigned = replicas == group.replicas && nonVoters == group.nonVoters
+            return isAssigned ? nil : group.assigning(voters: replicas, nonVoters: nonVoters)
         }
     }
 
@@ -85,8 +87,8 @@ extension SimulatedFederation {
             guard !work.desired.isEmpty, let members = checker.groups[work.group]?.membership.value else { continue }
             let voters = work.group == SimulationPlan.directory ? target.voters : work.desired.sorted()
             guard !members.isJoint, members.voters.map(SimulatedNode.number) == voters,
-                members.replicas.map(SimulatedNode.number).sorted() == work.desired.sorted()
-            else { return "\(name) has \(InvariantChecker.text(members)), and should be on \(work.desired)" }
+                members.replicas.map(SimulatedNode.number).sorted() == work.holders.sorted()
+            else { return "\(name) has \(InvariantChecker.text(members)), and should be on \(work.holders)" }
         }
         return commands.isEmpty ? nil : "the directory has not taken every command"
     }

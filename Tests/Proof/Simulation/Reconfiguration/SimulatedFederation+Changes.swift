@@ -45,7 +45,7 @@ extension SimulatedFederation {
 
     var staying: [Int] { manager.desired(SimulationPlan.directory) }
 
-    private func choose(_ count: Int, of numbers: [Int]) -> [Int] {
+    func choose(_ count: Int, of numbers: [Int]) -> [Int] {
         var rest = numbers
         return (0..<min(count, numbers.count)).map { _ in rest.remove(at: random.draw(below: rest.count)) }
     }
@@ -121,6 +121,7 @@ extension SimulatedFederation {
             target.voters = target.voters.replacing([old], with: [heir]).sorted()
         }
         work[0].desired.removeAll { $0 == old }
+        for place in work.indices { work[place].chosenNonVoters.removeAll { $0 == old } }
         manager.work = work
         return true
     }

@@ -82,7 +82,7 @@ extension SimulatedFederation {
             return wipe(group, at: node, departure)
         }
         guard node.place(of: group) != nil, let view = node.view(of: group) else {
-            guard row.replicas.contains(node.replica.rawValue) else { return }
+            guard row.holders.contains(node.replica.rawValue) else { return }
             return create(
                 group, Membership(voters: row.version == 1 ? row.replicas.map { ReplicaID($0) } : []), on: node)
         }

@@ -32,10 +32,12 @@ extension SimulatedFederation {
         let node = holder.node
         let view = holder.view
         guard view.resourceCount(of: .secretSchedule) > 0, checker.groups[holder.group]?.mayLoseItsRows == false,
-            !checker.groups.isAbandoned(holder.group, on: node.replica), let rule = view.placement?.placement,
+            !checker.groups.isAbandoned(holder.group, on: node.replica), let record = view.placement,
             let leader = node.published(of: holder.group)?.leader, let wrapper = wrapper(at: node, holder.group),
             let turn = ScheduleTimer.turn(
-                of: node.replica.rawValue, leader: leader.rawValue, among: view.holders, under: rule)
+                of: node.replica.rawValue, leader: leader.rawValue,
+                among: record.voters(among: view.holders) + record.nonVoters(among: view.holders),
+                under: record.placement)
         else { return }
         // A run comes to rest only without schedules, so each one ends once it has shown that it still works.
         for row in view.scheduleRows() where holder.isLeader && hasWorkedSinceHealing(row, in: wrapper.history) {

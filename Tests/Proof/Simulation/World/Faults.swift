@@ -88,6 +88,8 @@ package struct Faults: OptionSet, Hashable, Sendable {
     package static let leases = Faults(rawValue: 1 << 54)
     /// With `resources`: callers begin and stop the schedules of secrets, and holders make their versions.
     package static let schedules = Faults(rawValue: 1 << 55)
+    /// With a reconfiguration or a disaster: placements have holders without a vote, which come, go and stay away.
+    package static let nonVoters = Faults(rawValue: 1 << 56)
     /// Snapshots are read and removed groups swept as slowly as large ones, and broken transfers expire soon.
     package static let backgroundWork = Faults(rawValue: 1 << 61)
     /// One caller writes more than a placement has idempotency records for.
@@ -122,6 +124,7 @@ package struct Faults: OptionSet, Hashable, Sendable {
         (.rivalOperators, "rival-operators"), (.auditRecords, "audit-records"), (.approvals, "approvals"),
         (.resources, "resources"), (.clusterRecords, "cluster-records"),
         (.objects, "objects"), (.partners, "partners"), (.leases, "leases"), (.schedules, "schedules"),
+        (.nonVoters, "non-voters"),
         (.backgroundWork, "background-work"), (.floods, "floods"),
     ]
 

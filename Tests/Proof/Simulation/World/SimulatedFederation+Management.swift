@@ -9,6 +9,7 @@ extension SimulatedFederation {
     func manage() {
         if phase == .setup { finishSetup() }
         if phase == .healing { recoverNodes() }
+        if plan.hasNonVoters { noteWantedRoles() }
         if plan.isReconfigured, phase != .setup { runControllers() }
         if phase != .setup { runMaintenance() }
         if phase != .setup, plan.hasDisaster { manageDisaster() }
@@ -70,6 +71,7 @@ extension SimulatedFederation {
         if plan.faults.contains([.objects, .turnover]) { operateObjects() }
         exportKeys()
         if plan.hasDisaster { prepareDisaster() }
+        if plan.hasNonVoters { beginNonVoters() }
     }
 
     // MARK: Requests
@@ -267,7 +269,8 @@ extension SimulatedFederation {
             guard members.contains(node.replica) else { return true }
             return !members.isJoint
                 && members.learners.allSatisfy {
-                    isDirectoryLearner($0, work.group) || node.mustBeWiped && $0 == node.replica
+                    isDirectoryLearner($0, work.group) || work.nonVoters.contains(SimulatedNode.number(of: $0))
+                        || node.mustBeWiped && $0 == node.replica
                 } && (members.voters.count >= 3 || !members.voters.contains(node.replica))
         }
     }

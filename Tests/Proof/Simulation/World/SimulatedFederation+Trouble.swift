@@ -249,7 +249,7 @@ extension SimulatedFederation {
         guard work.isProbed else { return ("I24", "no write is committed") }
         guard let members = checker.groups[work.group]?.membership.value else { return ("I26", "it has no members") }
         if members.isJoint { return ("I26", "it is still in a joint configuration") }
-        for number in work.desired {
+        for number in work.holders {
             let node = node(number)
             guard let own = node.published(of: work.group) else { return ("I25", "\(node.name) has no replica") }
             guard own.applied == published.applied, own.term == published.term else {
@@ -260,6 +260,7 @@ extension SimulatedFederation {
         if let first = work.desired.first, work.group != SimulationPlan.directory, leader.number != first {
             return ("I27", "\(leader.name) leads, n\(first) should")
         }
+        if let pending = pendingNonVoter(of: work) { return ("I80", pending) }
         if let pending = pendingSchedule(of: work.group) { return ("I77", pending) }
         return work.group == SimulationPlan.directory ? nil : pendingTurnover(of: work.group).map { ("I36", $0) }
     }

@@ -23,6 +23,14 @@ struct SimulatedManager {
         var isProbe = false
         /// The last write after the trouble was acknowledged.
         var isProbed = false
+        /// Nodes that should hold the group without a vote, unless they are among `desired`.
+        var chosenNonVoters: [Int] = []
+        /// Nodes that operators have ever wanted as voters, and as non-voters.
+        var everVoters: Set<Int> = []
+        var everNonVoters: Set<Int> = []
+
+        var nonVoters: [Int] { desired.isEmpty ? [] : chosenNonVoters.filter { !desired.contains($0) } }
+        var holders: [Int] { desired + nonVoters }
     }
 
     var work: [GroupWork]
@@ -42,6 +50,7 @@ struct SimulatedManager {
 
     func place(of group: GroupID) -> Int { work.firstIndex { $0.group == group } ?? 0 }
     func desired(_ group: GroupID) -> [Int] { work[place(of: group)].desired }
+    func holders(_ group: GroupID) -> [Int] { work[place(of: group)].holders }
     var isSetUp: Bool { work.allSatisfy(\.setup.isEmpty) }
 
     /// Voters are an odd number of nodes, at most five; the rest learns.
@@ -79,7 +88,8 @@ struct SimulatedManager {
     static func directorySetup(_ plan: SimulationPlan) -> [[UInt8]] {
         guard plan.isReconfigured else { return [] }
         let usual = FeatureLevel.reconfiguration - (plan.faults.contains(.upgrades) ? 1 : 0)
-        let level = plan.hasDisaster || beginsWithClouds(plan) ? FeatureLevel.highest : usual
+        let beginsWithNonVoters = plan.hasNonVoters && !plan.faults.contains(.upgrades)
+        let level = plan.hasDisaster || beginsWithClouds(plan) || beginsWithNonVoters ? FeatureLevel.highest : usual
         var bodies: [DirectoryCommand.Body] = [.raiseFeatureLevel(level)]
         for placement in plan.placements {
             guard let rule = rule(of: placement, plan) else { continue }

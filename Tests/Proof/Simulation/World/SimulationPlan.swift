@@ -94,7 +94,7 @@ package struct SimulationPlan: Hashable, Sendable {
         let share = 1 + random.draw(below: 8)
         let drawnLater: Faults = [
             .clouds, .reconfigurations, .lifecycle, .disasters, .auditRecords, .approvals, .resources,
-            .clusterRecords, .objects, .partners, .leases, .schedules, .largeGroups,
+            .clusterRecords, .objects, .partners, .leases, .schedules, .largeGroups, .nonVoters,
         ]
         for (fault, _) in Faults.names where fault.isDisjoint(with: drawnLater) && random.draw(below: 8) < share {
             drawn.insert(fault)
@@ -124,6 +124,8 @@ package struct SimulationPlan: Hashable, Sendable {
         if faults.isDisjoint(with: [.resources, .objects]), random.draw(below: 5) == 0 { faults.insert(.partners) }
         if faults.contains(.resources), random.draw(below: 4) > 0 { faults.insert(.leases) }
         if faults.contains(.resources), random.draw(below: 4) > 0 { faults.insert(.schedules) }
+        let mayHaveNonVoters = isReconfigured && faults.contains(.turnover) && !faults.contains(.partners)
+        if mayHaveNonVoters, random.draw(below: 2) == 0 { faults.insert(.nonVoters) }
     }
 
     /// From a source of its own, so that the choices before and after it stay as they are.
@@ -144,6 +146,8 @@ package struct SimulationPlan: Hashable, Sendable {
     var hasDisaster: Bool { !faults.isDisjoint(with: [.recoveries, .restores]) }
 
     var hasClouds: Bool { faults.isSuperset(of: [.clouds, .replicaChanges]) }
+
+    var hasNonVoters: Bool { faults.contains(.nonVoters) && isReconfigured }
 
     /// The nodes, and those that may be added.
     var machines: Int { nodes + (faults.contains(.nodeChanges) ? 3 : 0) }

@@ -127,6 +127,8 @@ package enum RareEvent: Int, Hashable, Sendable, CaseIterable {
     case placementRemoved, removalRefused, nodeUpgraded, nodeDowngraded, upgradeCompleted, connectionsReset
     case cloudGoalRaised, cloudGoalRefused, cloudChanged, cloudChangeRefused, movedWithinCloudGoal
     case cloudLost, writtenWithoutCloud
+    case nonVoterAdded, nonVoterRemoved, nonVoterPromoted, voterDemoted, nonVoterAbandoned, epochWithoutNonVoter
+    case recoveredFromNonVoter
     case epochTurnedOver, tenantKeyReplaced, crashInTurnover, wipeAttested
     case destroyedAtDeadline, destroyedOnRequest, destructionCancelled, receiptCompleted, versionImported
     case versionExported

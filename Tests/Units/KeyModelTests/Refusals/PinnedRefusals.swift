@@ -417,6 +417,8 @@ enum PinnedRefusals {
         2574 wipeStillReported(key) alreadyExists
         2575 tooManySubscriptions(count) quotaExceeded
         2576 subscribedToOtherKey(key,key,name) alreadyExists
+        2620 tooManyNonVoters(count) invalidRequest
+        2621 voterAndNonVoter(number) invalidRequest
         2640 cacheAgeOutOfRange() invalidRequest
         2641 keyNotCacheable(key) invalidKeyState
         """

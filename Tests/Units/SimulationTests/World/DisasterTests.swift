@@ -30,6 +30,7 @@ struct DisasterTests {
         ([.restores, .turnover, .objects], [.objectRestored]),
         ([.restores, .turnover, .resources, .leases, .schedules], [.pendingLeaseLost, .secretRenewed]),
         ([.recoveries, .returningDisks, .turnover, .resources, .leases, .schedules], [.pendingLeaseLost]),
+        ([.recoveries, .returningDisks, .turnover, .nonVoters], [.recoveredFromNonVoter]),
         ([.restores, .writeCrashes], [.crashInHistoryStart]),
     ]
 

@@ -39,7 +39,7 @@ struct SimulatedFederationTests {
 
     @Test func `the check of approvers counts the first items of a refused load`() {
         var plan = SimulationPlan(seed: 1142)
-        plan.faults.subtract(.largeGroups)
+        plan.faults.subtract([.largeGroups, .nonVoters])
         let result = SeedRun.result(of: plan)
         #expect(result.violation == nil, "\(String(describing: result.violation))")
     }
@@ -48,7 +48,7 @@ struct SimulatedFederationTests {
     func staysMended(seed: UInt64) {
         let later: Faults = [
             .reconfigurations, .lifecycle, .disasters, .auditRecords, .resources, .clusterRecords, .objects, .partners,
-            .leases, .schedules, .largeGroups,
+            .leases, .schedules, .largeGroups, .nonVoters,
         ]
         let result = SeedRun.result(of: seed, faults: SimulationPlan(seed: seed).faults.subtracting(later))
         #expect(result.violation == nil, "seed \(seed): \(String(describing: result.violation))")
@@ -74,7 +74,7 @@ struct SimulatedFederationTests {
         let result = SeedRun.result(
             of: 52955,
             faults: SimulationPlan(seed: 52955).faults.subtracting([
-                .auditRecords, .clouds, .clusterRecords, .objects, .partners, .largeGroups,
+                .auditRecords, .clouds, .clusterRecords, .objects, .partners, .largeGroups, .nonVoters,
             ]))
         #expect(result.violation == nil, "\(String(describing: result.violation))")
     }
@@ -86,7 +86,7 @@ struct SimulatedFederationTests {
 
     @Test("No disk is lost while it alone can tell a node where another one went") func lossAfterMove() {
         let faults = SimulationPlan(seed: 900_000_000_010).faults.subtracting([
-            .clouds, .clusterRecords, .objects, .partners, .largeGroups,
+            .clouds, .clusterRecords, .objects, .partners, .largeGroups, .nonVoters,
         ])
         let result = SeedRun.result(of: 900_000_000_010, faults: faults)
         #expect(result.violation == nil, "\(String(describing: result.violation))")
@@ -111,7 +111,7 @@ struct SimulatedFederationTests {
     /// Later faults would give these seeds another course than the one that showed the mistake.
     private static func resultWithoutClusters(of seed: UInt64) -> SimulationResult {
         var plan = SimulationPlan(seed: seed)
-        plan.faults.subtract([.clusterRecords, .objects, .partners, .leases, .schedules, .largeGroups])
+        plan.faults.subtract([.clusterRecords, .objects, .partners, .leases, .schedules, .largeGroups, .nonVoters])
         return SeedRun.result(of: plan)
     }
 
@@ -129,6 +129,13 @@ struct SimulatedFederationTests {
             [
                 .cloudGoalRaised, .cloudGoalRefused, .cloudChanged, .cloudChangeRefused, .movedWithinCloudGoal,
                 .cloudLost, .writtenWithoutCloud,
+            ]
+        ),
+        (
+            [.nonVoters, .nodeChanges, .turnover],
+            [
+                .nonVoterAdded, .nonVoterRemoved, .nonVoterPromoted, .voterDemoted, .nonVoterAbandoned,
+                .epochWithoutNonVoter,
             ]
         ),
         (.nodeChanges, [.nodeAdded, .nodeRemoved, .nodeReplaced, .nodeAbandoned]),
@@ -186,8 +193,10 @@ struct SimulatedFederationTests {
         ),
     ]
 
-    /// Without the kind whose rarest event takes dozens of seeds.
-    static let quickChanges = changes.filter { !$0.events.contains(.halfMovedKeyNotRotated) }
+    /// Without the kinds whose rarest event takes dozens of seeds.
+    static let quickChanges = changes.filter {
+        Set($0.events).isDisjoint(with: [.halfMovedKeyNotRotated, .nonVoterAbandoned])
+    }
 
     @Test("Each kind of reconfiguration takes effect", arguments: cases(changes, quick: quickChanges))
     func reconfiguration(fault: Faults, events: [RareEvent]) {

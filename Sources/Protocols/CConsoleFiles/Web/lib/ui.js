@@ -9,7 +9,7 @@ import { age, messageOf, timestamp } from "./format.js";
 
 const SVG = "http://www.w3.org/2000/svg";
 
-/** @param {Tone | "leader" | "voter" | "learner" | "holder"} name a symbol of index.html */
+/** @param {Tone | "leader" | "voter" | "non-voter" | "learner" | "holder"} name a symbol of index.html */
 export function icon(name) {
   const picture = document.createElementNS(SVG, "svg");
   const use = document.createElementNS(SVG, "use");

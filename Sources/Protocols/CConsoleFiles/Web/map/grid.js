@@ -247,6 +247,7 @@ export function legend() {
   const symbols = [
     ["leader", "leader"],
     ["voter", "voter"],
+    ["non-voter", "non-voter"],
     ["learner", "learner"],
     ["unknown", "no current answer"],
   ];

@@ -9,7 +9,7 @@
 /**
  * @typedef {object} Replica
  * @property {string} node
- * @property {"leader" | "voter" | "learner" | "holder"} role
+ * @property {"leader" | "voter" | "non-voter" | "learner" | "holder"} role
  * @property {boolean} isCurrent
  * @property {number} [age]
  * @property {number} [lag]

@@ -1,0 +1,217 @@
+import Cluster
+import KeyModel
+import KeyReplication
+import Raft
+import Storage
+import Testing
+
+/// Nodes 1 to 3 vote, and nodes 4 to 7 do not. Epoch 1 wraps one tenant key, and only the voters have its key.
+@Suite("Holders without a vote")
+struct NonVoterTests {
+    private static let voters = replicas(1, 2, 3)
+    private static let nonVoters = replicas(4, 5, 6, 7)
+
+    private let group = ReplicaFixture()
+    private var view: KeyView { group.replica.view }
+
+    private static func replicas(_ nodes: UInt16...) -> [UInt64] { nodes.map { ReplicaID(node: $0).rawValue } }
+
+    private static func assignment(_ version: UInt64, nonVoters: [UInt64]) -> KeyCommand.Body {
+        .assignReplicas(ReplicaAssignment(version: version, replicas: voters, nonVoters: nonVoters), regions: [])
+    }
+
+    init() throws {
+        try group.applyAll()
+        try accept(.raiseFeatureLevel(FeatureLevel.nonVoters))
+        try accept(Self.assignment(2, nonVoters: Self.nonVoters))
+        for node in 4...7 as ClosedRange<UInt16> { try accept(.admitHolder(ReplicaFixture.holder(node))) }
+    }
+
+    private func accept(_ body: KeyCommand.Body) throws {
+        let refusal = try group.apply(body).refusal
+        try #require(refusal == nil, "\(body)")
+    }
+
+    /// Announces the next epoch, and records the receipts of these replicas.
+    private func beginEpoch(storedBy replicas: [UInt64]) throws -> EpochNumber {
+        let number = EpochNumber(view.epochStatus.last.rawValue + 1)
+        try accept(.beginEpoch(number, keyCheckValue: Self.checkValue(of: number)))
+        for replica in replicas { try accept(.recordReceipt(number, replica: replica, digest: [1])) }
+        return number
+    }
+
+    private static func checkValue(of number: EpochNumber) -> [UInt8] {
+        number == .first ? [9] : Array("epoch \(number.rawValue)".utf8)
+    }
+
+    /// What the leader, node 1, would do with every key on its disk.
+    private var leaderSteps: [EpochStep] {
+        let stored = view.openEpochs.map { (epoch: $0.number, checkValue: $0.keyCheckValue) }
+        return EpochStep.due(in: view, replica: Self.voters[0], isLeader: true, stored: stored, now: 1_000)
+    }
+
+    /// Requests a turnover, and carries it out with these replicas. False if the leader begins no epoch.
+    private func turnOver(with present: [UInt64]) throws -> Bool {
+        let old = try #require(view.epochStatus.current)
+        try accept(.lifecycle(.requestTurnover(tenantKeys: false)))
+        guard leaderSteps.contains(.begin(EpochNumber(view.epochStatus.last.rawValue + 1))) else { return false }
+        let new = try beginEpoch(storedBy: present)
+        try accept(.activateEpoch(new))
+        let rewrap = KeyCommand.PutTenantKey(
+            tenant: ReplicaFixture.name.tenant, number: .first, wrapped: ReplicaFixture.wrap(.epoch(new)),
+            checkValue: [5], replacing: old)
+        try accept(.putTenantKey(rewrap))
+        for replica in present { try accept(.maintenance(.confirmRewrap(old, replica: replica))) }
+        return true
+    }
+
+    private func turnovers(upTo limit: Int, with present: [UInt64]) throws -> Int {
+        var count = 0
+        while count < limit, try turnOver(with: present) { count += 1 }
+        return count
+    }
+
+    // MARK: Epochs
+
+    @Test("Two voters activate an epoch, and one voter with four non-voters does not") func majority() throws {
+        let number = try beginEpoch(storedBy: Self.replicas(1) + Self.nonVoters)
+        let early = try group.apply(.activateEpoch(number)).refusal
+        #expect(early != nil)
+        try accept(.retireEpoch(number))
+        try accept(.activateEpoch(try beginEpoch(storedBy: Self.replicas(1, 2))))
+    }
+
+    @Test("Non-voters that are leaving do not begin to count") func leaving() throws {
+        try accept(Self.assignment(3, nonVoters: []))
+        try accept(.activateEpoch(try beginEpoch(storedBy: Self.replicas(1, 2))))
+        for replica in Self.nonVoters { try accept(.removeHolder(replica: replica)) }
+        let former = view.lifecycle.formerHolders.map(\.wipe.replica)
+        #expect(former == Self.nonVoters)
+        #expect(view.placement?.leavingNonVoters == [])
+    }
+
+    @Test("The leader waits for no delivery to a non-voter") func deliveries() throws {
+        let number = try beginEpoch(storedBy: Self.replicas(1))
+        let steps = leaderSteps
+        #expect(steps.contains(.deliver(number, to: ReplicaFixture.holder(2))))
+        #expect(steps.contains(.offer(number, to: ReplicaFixture.holder(4))))
+        #expect(!steps.contains(.deliver(number, to: ReplicaFixture.holder(4))))
+    }
+
+    @Test("Twenty epochs activate while the non-voters are absent, and none is retired") func twenty() throws {
+        let count = try turnovers(upTo: 20, with: Self.voters)
+        let early = try group.apply(.retireEpoch(.first)).refusal
+        #expect(count == 20)
+        #expect(view.openEpochs.count == 21)
+        #expect(early?.message.contains("n4") == true)
+
+        for replica in Self.nonVoters { try accept(.maintenance(.confirmRewrap(.first, replica: replica))) }
+        try accept(.retireEpoch(.first))
+        let wiping = view.epoch(.first)?.wipes.map(\.replica)
+        #expect(wiping == Self.voters + Self.nonVoters)
+    }
+
+    @Test("An absent voter still pauses the turnover after 16 epochs") func absentVoter() throws {
+        let count = try turnovers(upTo: 20, with: Self.replicas(1, 2) + Self.nonVoters)
+        #expect(count == 16)
+    }
+
+    @Test("Absent non-voters cannot fill the others' stores") func limit() throws {
+        let count = try turnovers(upTo: EpochStep.maximumKept + 1, with: Self.voters)
+        #expect(count == EpochStep.maximumKept)
+    }
+
+    // MARK: Members
+
+    @Test("A non-voter serves once it has every key in use, and never gets a vote") func serving() throws {
+        #expect(view.servingNonVoters.isEmpty)
+        try accept(.recordReceipt(.first, replica: Self.nonVoters[0], digest: [1]))
+        #expect(view.servingNonVoters == [Self.nonVoters[0]])
+
+        var tables = TableTransaction(group.table)
+        let member = [ReplicaID(Self.nonVoters[0])]
+        let joins = group.replica.admits(MembershipProposal(added: member, removed: [], context: []), in: &tables)
+        let leaves = group.replica.admits(MembershipProposal(added: [], removed: member, context: []), in: &tables)
+        let votes = group.replica.admits(
+            MembershipProposal(added: [], removed: [], promoted: member, context: []), in: &tables)
+        #expect([joins, leaves, votes] == [true, false, false])
+    }
+
+    @Test("A non-voter with the only copy of an epoch key is not released") func lastCopy() throws {
+        try accept(.recordReceipt(.first, replica: Self.nonVoters[0], digest: [1]))
+        let successors = ReplicaAssignment(version: 3, replicas: Self.replicas(8, 9, 10))
+        try accept(.assignReplicas(successors, regions: []))
+        for node in 8...10 as ClosedRange<UInt16> { try accept(.admitHolder(ReplicaFixture.holder(node))) }
+        let refusal = try group.apply(.removeHolder(replica: Self.nonVoters[0])).refusal
+        #expect(refusal != nil)
+    }
+
+    @Test("A group takes non-voters only at feature level 5") func level() throws {
+        let older = ReplicaFixture()
+        try older.applyAll()
+        try older.apply(.raiseFeatureLevel(FeatureLevel.keyLifecycle))
+        let refusal = try older.apply(Self.assignment(2, nonVoters: Self.nonVoters)).refusal
+        #expect(refusal?.reason == .upgradeRequired)
+    }
+
+    // MARK: Recovery
+
+    private func lacked(storing epochs: [EpochNumber], before tail: [KeyCommand.Body] = []) throws -> [EpochNumber] {
+        let log = UnappliedLog(tail, after: view.position.index)
+        return try view.epochsLacked(forRecoveryOf: log, stored: epochs.map(Self.checkValue(of:)))
+    }
+
+    @Test("A recovery needs the keys that wrap something and the current one, and no other") func recovery() throws {
+        let second = try beginEpoch(storedBy: Self.voters)
+        let whilePending = try lacked(storing: [.first])
+        try accept(.activateEpoch(second))
+        let whileBothCount = try lacked(storing: [])
+        #expect(whilePending == [])
+        #expect(whileBothCount == [.first, second])
+    }
+
+    @Test("A recovery needs no key of an epoch that only waits for its wipe") func replacedEpoch() throws {
+        _ = try turnOver(with: Self.voters)
+        let current = try #require(view.epochStatus.current)
+        let withNew = try lacked(storing: [current])
+        let withOld = try lacked(storing: [.first])
+        #expect(withNew == [])
+        #expect(withOld == [current])
+    }
+
+    @Test("A recovery needs the key of an epoch that entries activate which are not applied yet") func tail() throws {
+        let second = try beginEpoch(storedBy: Self.voters)
+        let third = EpochNumber(second.rawValue + 1)
+        let activation: [KeyCommand.Body] = [.enableKey(ReplicaFixture.name), .activateEpoch(second)]
+        let without = try lacked(storing: [.first], before: activation)
+        let with = try lacked(storing: [.first, second], before: activation)
+        let unknown = try lacked(storing: [.first, second], before: activation + [.activateEpoch(third)])
+        #expect([without, with, unknown] == [[second], [], [third]])
+    }
+}
+
+/// The entries after the applied ones. It gives one at a time, as a store does with large entries.
+private final class UnappliedLog: LogReader {
+    private let tail: [LogEntry]
+    let firstIndex: LogIndex
+    let lastIndex: LogIndex
+
+    init(_ bodies: [KeyCommand.Body], after applied: LogIndex) {
+        let envelope = ProposalEnvelope(kind: .command, replica: ReplicaID(node: 1), session: 1, sequence: 1)
+        tail = bodies.enumerated().map { offset, body in
+            LogEntry(
+                term: Term(1), index: LogIndex(applied.rawValue + 1 + UInt64(offset)),
+                payload: envelope.encoded(body: KeyCommandCodec.encode(ReplicaFixture.command(body))))
+        }
+        firstIndex = LogIndex(applied.rawValue + 1)
+        lastIndex = LogIndex(applied.rawValue + UInt64(bodies.count))
+    }
+
+    func initialState() -> (hardState: HardState, membership: Membership) { (HardState(), Membership()) }
+    func term(at index: LogIndex) -> Term { Term(1) }
+    func snapshot() throws(LogReadError) -> Snapshot { throw .snapshotTemporarilyUnavailable }
+
+    func entries(from lower: LogIndex, to upper: LogIndex, maxBytes: UInt64) -> [LogEntry] {
+        tail.filter { $0.index == lower && $0.index < upper }
+    }
+}
