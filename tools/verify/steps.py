@@ -17,6 +17,7 @@ _KEY_SERVICES = (*_RELEASES, "deps-key-services")
 _CHAOS = ("deps-chaos", "released")
 # The short set has no time left for these.
 _CLOUD_SCENARIOS = partial(chaos.play_named, names=("cloud-loss", "kms-away", "audit-rpo", "drill-hard"))
+_NON_VOTER_SCENARIOS = partial(chaos.play_named, names=("non-voters-lost",))
 _PARTNER_SCENARIOS = partial(chaos.play_named, names=("partner-destruction", "partner-cut"))
 
 BUILD_STEP = Step("build", checks.build, CODE, limit_minutes=240)
@@ -45,6 +46,7 @@ STEPS: tuple[Step, ...] = (
     Step("seeds", partial(checks.new_seeds, count=500), CODE),
     Step("chaos-short", partial(chaos.play, set_name="short"), CODE, limit_minutes=20, needs=_CHAOS, parts="chaos "),
     Step("chaos-clouds", _CLOUD_SCENARIOS, CODE, limit_minutes=20, needs=_CHAOS, parts="chaos "),
+    Step("chaos-non-voters", _NON_VOTER_SCENARIOS, CODE, limit_minutes=20, needs=_CHAOS, parts="chaos "),
     Step("chaos-partners", _PARTNER_SCENARIOS, CODE, limit_minutes=20, needs=_CHAOS, parts="chaos "),
     Step("packages", packages, PAGES_TOO),
 )

@@ -126,6 +126,8 @@ package struct RunRecord: Sendable {
     package var leaks: [String] = []
     /// Epochs that every holder had wiped at the end; nil without a load that turns them over.
     package var turnovers: Int?
+    /// The most replaced epochs that waited for a holder at one time; nil without such a load.
+    package var waitingEpochs: Int?
     /// What such loads found wrong with their keys and receipts.
     package var turnoverProblems: [String] = []
     package var storms: [Storm] = []

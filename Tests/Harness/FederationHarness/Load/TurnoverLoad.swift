@@ -15,6 +15,10 @@ final class TurnoverLoad: LoadDriver {
     private let load: Load
     private let context: LoadContext
     private let state = Mutex<(rounds: [Round], problems: [String])>(([], []))
+    private let mostWaiting = Mutex(0)
+
+    /// The most replaced epochs that have waited for a holder at one time.
+    var waitingEpochs: Int { mostWaiting.withLock { $0 } }
 
     init(_ load: Load, _ context: LoadContext) {
         self.load = load
@@ -31,7 +35,9 @@ final class TurnoverLoad: LoadDriver {
                 // An absent holder keeps old epochs from being wiped, but not the next one from beginning.
                 while await context.pause(until: .now + .milliseconds(200)) {
                     let phases = try? await client.epochs(of: load.placement).epochs.map(\.phase)
-                    if let phases, !phases.contains("distributing"), !phases.contains("rewrapping") { break }
+                    guard let phases, !phases.contains("distributing"), !phases.contains("rewrapping") else { continue }
+                    mostWaiting.withLock { $0 = max($0, phases.count - 1) }
+                    break
                 }
             }
         } catch {

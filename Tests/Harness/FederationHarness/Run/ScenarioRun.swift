@@ -118,6 +118,7 @@ package struct ScenarioRun: Sendable {
             let (turnovers, problems) = await load.inspect()
             recorder.change { record in
                 record.turnovers = min(turnovers, record.turnovers ?? .max)
+                record.waitingEpochs = min(load.waitingEpochs, record.waitingEpochs ?? .max)
                 record.turnoverProblems += problems
             }
         }

@@ -57,6 +57,8 @@ package enum Measure: String, Sendable, CaseIterable, Codable {
     case nodesEnded
     /// Epochs that were retired and wiped.
     case turnovers
+    /// The most replaced epochs that waited for a holder at one time.
+    case waitingEpochs
     /// Longest time until all clusters of a storm had all their seeds.
     case stormTime
     case stormLongestCall
@@ -106,13 +108,13 @@ package enum Measure: String, Sendable, CaseIterable, Codable {
         case .secondsWithWrites, .secondsWithCrypto, .goodput, .ordinaryShare: .share
         case .termsPerMinute: .perMinute
         case .auditLoss, .auditLag, .pausedRTO, .drillRTO, .killedDrillRTO: .seconds
-        case .auditLostRecords: .count
+        case .auditLostRecords, .waitingEpochs: .count
         case .drillAgreement, .partnerServes: .share
         case .partnerLag: .seconds
         }
     }
 
-    package var isMoreBetter: Bool { unit == .share || self == .nodesEnded || self == .turnovers }
+    package var isMoreBetter: Bool { unit == .share || [.nodesEnded, .turnovers, .waitingEpochs].contains(self) }
 
     /// What must hold in every run of Claviger whatever the file says.
     package static let always: [Expectation] = [

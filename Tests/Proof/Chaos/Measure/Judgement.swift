@@ -41,6 +41,7 @@ package struct Judgement: Sendable, Equatable {
         figures[.revocationLag] = revocationLags.sorted().percentile(99).map(RunTime.seconds)
         figures[.writers] = mostLeaders.map(Double.init)
         figures[.turnovers] = record.turnovers.map(Double.init)
+        figures[.waitingEpochs] = record.waitingEpochs.map(Double.init)
         figures.merge(partnerFigures) { _, new in new }
         let kinds = findings.map(\.kind)
         // Writes that could not be read may be lost, so the run does not show that none was.

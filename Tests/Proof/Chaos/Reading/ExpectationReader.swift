@@ -57,7 +57,7 @@ struct ExpectationReader {
         case .firstCrypto: withoutLoad([.crypto, .probe, .kubernetes]) ?? withoutStart
         case .refusalAfterFull: withoutLoad([.writes, .lifecycle]) ?? withoutFault([.fillDisk])
         case .stormTime, .stormLongestCall, .stormErrors: withoutFault([.storm])
-        case .turnovers: withoutLoad([.turnover, .destruction])
+        case .turnovers, .waitingEpochs: withoutLoad([.turnover, .destruction])
         case .auditLag: withoutExport
         case .auditLoss, .auditLostRecords: withoutExport ?? withoutFault([.lose, .pause])
         case .pausedRTO, .drillRTO, .killedDrillRTO, .drillAgreement:

@@ -24,6 +24,7 @@ extension Measure {
         case .refusalAfterFull: "full disk to refusal"
         case .nodesEnded: "nodes that ended"
         case .turnovers: "epochs turned over"
+        case .waitingEpochs: "epochs that waited for a holder"
         case .stormTime: "storm done after"
         case .stormLongestCall: "longest call of a storm"
         case .stormErrors: "failed calls of a storm"

@@ -23,7 +23,8 @@ extension FederationUnderTest {
         var leaks: [String] = []
         for holder in former { leaks += try await remains(at: holder, search) }
         for node in nodes {
-            let held = Set(placements.filter { nodes(of: $0).contains(node) })
+            let withoutVote = topology.placements.filter { $0.nonVoters.contains(node) }.map(\.name)
+            let held = Set(placements.filter { nodes(of: $0).contains(node) } + withoutVote)
                 .union(former.filter { $0.node == node }.map(\.placement))
             guard held.count < placements.count else { continue }
             leaks += try await searchDisk(of: node, search.search(outside: held))

@@ -28,8 +28,11 @@ extension FederationUnderTest {
         let watch = LeaderMonitor(statusClient, clock: clock)
         state.withLock { $0.watch = watch }
         let text = topology.text
+        // Non-voters are added once their group works, which takes several calls.
+        let repeats = topology.placements.contains { !$0.nonVoters.isEmpty }
         try await retrying("the topology is not taken") {
-            _ = try await client.applyTopology(text, dryRun: false, timeout: .seconds(10))
+            let plan = try await client.applyTopology(text, dryRun: false, repeats: repeats, timeout: .seconds(10))
+            if repeats, let step = plan.steps.first { throw TestFailure(step.text, "is not done") }
         }
         for placement in topology.placements.map(\.name) { try await serve(placement, client) }
         _ = try await statusClient.leader(of: NodeStatusClient.directory)

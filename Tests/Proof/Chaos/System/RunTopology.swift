@@ -69,6 +69,10 @@ extension FederationTopology {
     package func after(
         _ change: FederationChange, address: (Node, FederationChange.AddressPart) throws -> Node = { node, _ in node }
     ) throws -> FederationTopology {
+        // The checks after a change take every holder for a voter.
+        guard placements.allSatisfy(\.nonVoters.isEmpty) else {
+            throw TestFailure("a scenario with non-voters accepts no changes")
+        }
         switch change {
         case .resize(let name, let replicas):
             return try with(placements: placements.map { $0.name == name ? $0.with(replicas: replicas) : $0 })

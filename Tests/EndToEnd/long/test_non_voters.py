@@ -1,0 +1,198 @@
+"""Holders without a vote on real nodes: joining, absence, removal, and recoveries that involve them."""
+
+import shutil
+from pathlib import Path
+
+import pytest
+from disasters import (
+    CENTRAL,
+    KEY,
+    NORTH,
+    WEST,
+    at,
+    await_fence,
+    await_refusal,
+    back_up,
+    create_key,
+    insist,
+    launch,
+    lose,
+    name_custodians,
+    release,
+)
+
+from local_federation import ROOT, Federation, wait_for
+
+SOUTH = "eu-south"
+VOTERS = sorted([WEST, CENTRAL, NORTH])
+LATER = "eu/acme/later"
+LISTED = f"nonVoters: [{SOUTH}]"
+
+
+@pytest.fixture
+def site(start_federation, tmp_path: Path) -> Federation:
+    """Three voters, and the non-voter eu-south."""
+    text = (ROOT / "chaos/topologies/clouds.yaml").read_text(encoding="utf-8")
+    text = text.replace("[eu-west, eu-south, eu-central], survive: cloud", f"[eu-west], {LISTED}")
+    text = text.replace("placements:", f"directory: {{voters: [{', '.join(VOTERS)}]}}\nplacements:")
+    topology = tmp_path / "non-voters.yaml"
+    topology.write_text(text, encoding="utf-8")
+    federation = start_federation(topology)
+    wait_for("the non-voter serves", lambda: SOUTH in holders(federation))
+    return federation
+
+
+def holders(federation: Federation) -> list[str]:
+    return federation.json("placement", "show", "eu")["holders"]
+
+
+def replicas(federation: Federation, group: str) -> list[dict]:
+    return next(row for row in federation.json("federation", "status")["groups"] if row["name"] == group)["replicas"]
+
+
+def await_roles(federation: Federation, group: str = "eu") -> None:
+    """Waits until the three voters vote, and nobody else."""
+
+    def voters() -> list[str]:
+        return sorted(replica["node"] for replica in replicas(federation, group) if replica["isVoter"])
+
+    wait_for(f"{group} has its voters", lambda: voters() == VOTERS)
+
+
+def epochs(federation: Federation) -> list[dict]:
+    return federation.json("placement", "epochs", "eu")["epochs"]
+
+
+def turn_over(federation: Federation) -> None:
+    """Replaces the epoch key, and waits until the new one wraps every tenant key."""
+    last = epochs(federation)[-1]["epoch"]
+    federation.claviger("placement", "turnover", "eu")
+
+    def is_rewrapped() -> bool:
+        rows = epochs(federation)
+        return rows[-1]["epoch"] > last and not {"distributing", "rewrapping"} & {row["phase"] for row in rows}
+
+    wait_for(f"epoch {last} is replaced", is_rewrapped)
+
+
+def await_turnover(federation: Federation) -> None:
+    wait_for("every holder has wiped the old epoch keys", lambda: len(epochs(federation)) == 1)
+
+
+def opens_at(federation: Federation, node: str, key: str, ciphertext: bytes) -> bool:
+    return insist(federation, "decrypt", key, *at(federation, node), stdin=ciphertext).text == key
+
+
+def apply(federation: Federation, listed: str) -> str:
+    text = (federation.folder / "topology.yaml").read_text(encoding="utf-8")
+    file = federation.folder / "next.yaml"
+    file.write_text(text.replace(LISTED, listed), encoding="utf-8")
+    return federation.claviger("topology", "apply", str(file)).text
+
+
+def test_a_non_voter_serves_swaps_roles_and_leaves(site):
+    ciphertext = create_key(site)
+    assert opens_at(site, SOUTH, KEY, ciphertext)
+    assert holders(site)[-1] == SOUTH
+    assert f"{SOUTH} non-voter" in site.claviger("federation", "status").text
+    assert "1 of 1 non-voters work" in site.claviger("doctor", "--output", "json", check=False).text
+    assert "no vote" in site.claviger("report", "residency", "eu", check=False).text
+    site.claviger("placement", "verify")
+
+    apply(site, f"nonVoters: [{NORTH}]")
+    roles = {replica["node"]: (replica["isVoter"], replica["isNonVoter"]) for replica in replicas(site, "eu")}
+    assert (roles[SOUTH], roles[NORTH]) == ((True, False), (False, True))
+    apply(site, LISTED)
+    await_roles(site)
+
+    assert f"nonVoters: [{SOUTH}] -> []" in apply(site, "nonVoters: []")
+    assert sorted(holders(site)) == VOTERS
+    await_refusal(site, "no longer holds", "decrypt", KEY, *at(site, SOUTH), stdin=ciphertext)
+    site.claviger("placement", "verify")
+
+    apply(site, LISTED)
+    assert opens_at(site, SOUTH, KEY, ciphertext)
+
+
+def test_twenty_epochs_pass_an_absent_non_voter_and_a_receipt_waits_for_it(site):
+    ciphertext = create_key(site)
+    create_key(site, LATER)
+    site.kill(SOUTH)
+    site.claviger("key", "schedule-destroy", LATER, "--even-if-used")
+    site.claviger("key", "destroy", LATER, "--even-if-used")
+    for _ in range(20):
+        turn_over(site)
+
+    assert len(epochs(site)) > 20
+    assert sorted(holders(site)) == VOTERS
+    assert f"receipts wait for {SOUTH}" in site.claviger("doctor", check=False).text
+    receipt = site.json("key", "receipt", LATER, "--version", "1")
+    assert {row["node"]: row["confirmed"] for row in receipt["holders"]} == dict.fromkeys([*VOTERS, SOUTH])
+
+    site.start(SOUTH)
+    await_turnover(site)
+    receipt = site.json("key", "receipt", LATER, "--version", "1")
+    assert sorted(row["node"] for row in receipt["holders"] if row["confirmed"]) == sorted([*VOTERS, SOUTH])
+    assert opens_at(site, SOUTH, KEY, ciphertext)
+
+    # A non-voter that never returns is abandoned, and its disk stays on record.
+    site.kill(SOUTH)
+    insist(site, "node", "remove", SOUTH, "--abandon", SOUTH)
+    await_turnover(site)
+    former = site.json("placement", "epochs", "eu")["formerHolders"]
+    assert [(row["node"], row["confirmed"]) for row in former] == [(SOUTH, None)]
+
+
+def test_a_non_voter_is_the_only_survivor(site):
+    ciphertext = create_key(site)
+    name_custodians(site)
+    back_up(site)
+    later = create_key(site, LATER)
+    assert opens_at(site, SOUTH, LATER, later)
+    lose(site, *VOTERS)
+    insist(site, "placement", "recover", "--directory", "--yes")
+    launch(site, *VOTERS)
+    await_roles(site, "directory")
+
+    # The empty voters must not take a backup in place of the later keys.
+    await_refusal(site, f"node {SOUTH} still has placement eu", *release(site, WEST), "--yes")
+    recovered = insist(site, "placement", "recover", "eu", "--yes")
+
+    assert f"node {SOUTH} is a non-voter" in recovered.text + recovered.stderr
+    await_roles(site)
+    for node in [*VOTERS, SOUTH]:
+        assert opens_at(site, node, KEY, ciphertext)
+        assert opens_at(site, node, LATER, later)
+    turn_over(site)
+
+
+def test_a_log_whose_epoch_key_is_lost_is_not_taken(site):
+    ciphertext = create_key(site)
+    assert opens_at(site, WEST, KEY, ciphertext)
+    secrets = site.directory / "nodes" / SOUTH / "data/secrets"
+    site.kill(WEST, SOUTH)
+    shutil.copytree(secrets, site.folder / "secrets-before")
+    site.start(SOUTH)
+    insist(site, "placement", "epochs", "eu")
+    turn_over(site)
+    assert opens_at(site, SOUTH, LATER, create_key(site, LATER))
+
+    # The non-voter has the log of the turnover without its key. The voter that is left has neither.
+    site.kill(SOUTH)
+    lose(site, CENTRAL, NORTH)
+    shutil.rmtree(secrets)
+    shutil.copytree(site.folder / "secrets-before", secrets)
+    launch(site, WEST, SOUTH)
+    insist(site, "placement", "recover", "--directory", "--yes")
+    launch(site, CENTRAL, NORTH)
+    await_roles(site, "directory")
+
+    for options in [[], ["--hold"]]:
+        await_refusal(site, f"recovers from node {WEST}", "placement", "recover", "eu", "--yes", *options)
+    site.kill(SOUTH)
+    insist(site, "placement", "recover", "eu", "--yes")
+
+    await_roles(site)
+    assert opens_at(site, WEST, KEY, ciphertext)
+    launch(site, SOUTH)
+    await_fence(site, SOUTH)
