@@ -270,7 +270,7 @@ fuzz: deps ## try every decoder with bytes that nobody wrote for SECONDS each (D
 mutants: build ## put known mistakes into a copy of the sources and see which checks notice them (LAYERS=names for some)
 	$(BIN)/claviger-sim mutants --etcd $(DIR) $(if $(LAYERS),--layers $(LAYERS))
 
-bench: build ## measure BENCH (crypto, writes, secrets, kmip, failover, killloop, hostile, fairness, balance, audit, turnover, idle, keys, snapshot, growth, cores)
+bench: build ## measure BENCH (crypto, writes, secrets, kmip, failover, killloop, hostile, fairness, balance, cache, audit, turnover, idle, keys, snapshot, growth, cores)
 	PATH="$(abspath .build/openbao/bin):$(abspath .build/kmip-python/bin):$$PATH" $(BIN)/claviger-bench $(BENCH) --output json
 
 bench-leases: build deps-databases ## measure how long database accounts outlive their leases, beside LEASES others; fails above 5 s

@@ -259,7 +259,7 @@ let package = Package(
             dependencies: [
                 "Sovereignty", "CCrashDisk", "Raft", "KeyModel", "Wire", "KeyCrypto", "Audit", "Storage", "Peering",
                 "Cluster",
-                "KeyReplication", "Bytes",
+                "KeyReplication", "Bytes", "DataKeyCaching",
             ]),
 
         // 7: protocols
@@ -456,7 +456,7 @@ let package = Package(
                 "CChaos", "CFaultPage", "Sovereignty", "Files", "UnaryGRPC", "KeyModel", "KeyCrypto", "Raft",
                 "ClientAPI", "EtcdClient", "YAMLGuard", "Audit", "Topology", "Identity", "LocalDeployment",
                 "Storage", "Verification", "Simulation", "FederationHarness", "TestSupport", nio, nioPosix, protobuf,
-                "Authority", "StrictJSON",
+                "Authority", "StrictJSON", "CacheSidecar",
             ]),
 
         // 8: programs
@@ -514,7 +514,7 @@ let package = Package(
                 "Addressing", "Files", "Transport", "UnaryGRPC", "ClientAPI", "EtcdClient", "ProgramSupport",
                 "Topology", "Identity", "LocalDeployment", "FederationHarness", "Adversary", "TestSupport", nio,
                 nioPosix, protobuf, arguments, histogram, nioHPACK, nioHTTP2, nioSSL, "StrictJSON", "EtcdAPI",
-                "KMIPClient", "TTLV", "Audit", "TraceContext",
+                "KMIPClient", "TTLV", "Audit", "TraceContext", "ClavigerClient",
             ]),
 
         // Tests, one target per module

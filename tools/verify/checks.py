@@ -65,6 +65,13 @@ def balance(context: Context) -> str:
     return output.conclude(figure, is_good=True)
 
 
+def cache(context: Context) -> str:
+    output = context.run([BUILD / "claviger-bench", "cache"])
+    messages, calls, rate = output.require(r"5m,1000000 +(\d+) +(\d+) +(\d+)").groups()
+    # The benchmark has the limit, and its exit status says whether that was kept.
+    return output.conclude(f"{messages} messages in {calls} calls of nodes, {rate} a second", is_good=True)
+
+
 def first_seed(fingerprint: str) -> int:
     return _LOWEST_SEED + int(fingerprint, 16) % _SEED_RANGE
 

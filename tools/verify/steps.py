@@ -18,6 +18,7 @@ _CHAOS = ("deps-chaos", "released")
 # The short set has no time left for these.
 _CLOUD_SCENARIOS = partial(chaos.play_named, names=("cloud-loss", "kms-away", "audit-rpo", "drill-hard"))
 _NON_VOTER_SCENARIOS = partial(chaos.play_named, names=("non-voters-lost",))
+_CACHE_SCENARIOS = partial(chaos.play_named, names=("cache-churn",))
 _PARTNER_SCENARIOS = partial(chaos.play_named, names=("partner-destruction", "partner-cut"))
 
 BUILD_STEP = Step("build", checks.build, CODE, limit_minutes=240)
@@ -43,10 +44,12 @@ STEPS: tuple[Step, ...] = (
     Step("bench-leases", checks.lease_ends, PAGES_TOO, limit_minutes=20, needs=("deps-databases",)),
     Step("bench-audit", checks.audit_search, CODE, limit_minutes=20),
     Step("bench-balance", checks.balance, CODE, limit_minutes=20),
+    Step("bench-cache", checks.cache, CODE, limit_minutes=20),
     Step("seeds", partial(checks.new_seeds, count=500), CODE),
     Step("chaos-short", partial(chaos.play, set_name="short"), CODE, limit_minutes=20, needs=_CHAOS, parts="chaos "),
     Step("chaos-clouds", _CLOUD_SCENARIOS, CODE, limit_minutes=20, needs=_CHAOS, parts="chaos "),
     Step("chaos-non-voters", _NON_VOTER_SCENARIOS, CODE, limit_minutes=20, needs=_CHAOS, parts="chaos "),
+    Step("chaos-caches", _CACHE_SCENARIOS, CODE, limit_minutes=20, needs=_CHAOS, parts="chaos "),
     Step("chaos-partners", _PARTNER_SCENARIOS, CODE, limit_minutes=20, needs=_CHAOS, parts="chaos "),
     Step("packages", packages, PAGES_TOO),
 )

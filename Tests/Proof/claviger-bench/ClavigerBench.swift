@@ -14,7 +14,7 @@ struct ClavigerBench: AsyncParsableCommand {
             FairnessCommand.self, BalanceCommand.self, TurnoverCommand.self, RestoreCommand.self, IdleCommand.self,
             KeysCommand.self, GrowthCommand.self, CoresCommand.self, SecretsCommand.self, KMIPCommand.self,
             SnapshotCommand.self,
-            AuditSearchCommand.self,
+            AuditSearchCommand.self, CacheCommand.self,
         ])
 
     static func main() async { await Program(cleanUp: Cleanup.run).run(Self.self) }

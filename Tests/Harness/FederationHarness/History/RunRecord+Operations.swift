@@ -8,6 +8,7 @@ extension RunRecord {
         package var races: [RestoreRace] = []
         package var drills: [DrillRun] = []
         package var exported: [ExportedRow] = []
+        package var caches: CacheRun?
 
         package init() {}
     }

@@ -26,12 +26,13 @@ package struct Scenario: Sendable, Equatable {
     /// The placements whose audit log is exported while the load goes on.
     package var exports: [String]
     package var partner: Partnership?
+    package var caches: CacheChurn?
 
     package init(
         name: String, title: String, promises: [String] = [], isShort: Bool = false, subject: Subject = .claviger,
         topology: String, distances: Distances = Distances(), loads: [Load], length: Duration,
         schedule: [ScheduledFault] = [], expectations: [Expectation] = [], release: Release = .latest,
-        exports: [String] = [], partner: Partnership? = nil
+        exports: [String] = [], partner: Partnership? = nil, caches: CacheChurn? = nil
     ) {
         self.name = name
         self.title = title
@@ -47,6 +48,7 @@ package struct Scenario: Sendable, Equatable {
         self.release = release
         self.exports = exports
         self.partner = partner
+        self.caches = caches
     }
 
     /// Whether nodes are sealed by HSMs instead of passphrases.

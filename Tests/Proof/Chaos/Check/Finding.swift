@@ -38,6 +38,10 @@ package struct Finding: Sendable, Codable, Equatable {
         case proxyCall
         /// The writes through a proxy have not made exactly one key or version each.
         case writeCount
+        /// A cache served a destroyed key after the date in its receipt, or that date is wrong.
+        case servedFromCache
+        /// A call of a cache's sidecar failed although its key could be used.
+        case cacheCall
         /// A node's reply without a row in its audit record, or with a row that contradicts it.
         case auditMissing
         /// More than one row for one attempt.

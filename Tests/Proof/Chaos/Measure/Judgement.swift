@@ -30,6 +30,7 @@ package struct Judgement: Sendable, Equatable {
         checker.checkRestores()
         checker.checkDoctor()
         checker.checkProxies()
+        checker.checkCaches()
         let partnerFigures = checker.checkPartner()
         checker.checkAudit(of: record)
         for leak in record.leaks { checker.report(.leak, leak) }

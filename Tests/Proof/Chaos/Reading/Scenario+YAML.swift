@@ -27,7 +27,7 @@ extension Scenario {
         let root = try YAMLValue(parsing: text, source: source)
         let fields = try root.fields(
             "title", "promises", "short", "subject", "topology", "distances", "load", "length", "schedule", "expect",
-            "release", "export", "partner")
+            "release", "export", "partner", "caches")
         let subject = try fields.optional("subject")?.word(Subject.self) ?? .claviger
         let (path, topology) = try topology(fields.required("topology"), from: source)
         let distances = try fields.optional("distances").map(distances) ?? Distances()
@@ -44,6 +44,8 @@ extension Scenario {
         try reader.checkChanges(in: schedule)
         if let value = fields.optional("partner") { try reader.checkPartner(value, loads: loads, schedule: schedule) }
         let exports = try fields.optional("export")?.items().map(reader.placement) ?? []
+        var caches: CacheChurn?
+        if let value = fields.optional("caches") { caches = try reader.caches(value, length: length) }
         let expectations = ExpectationReader(
             subject: subject, loads: loads, schedule: schedule, exports: exports, partner: partner)
         return Scenario(
@@ -52,7 +54,8 @@ extension Scenario {
             isShort: try fields.optional("short")?.isYes() ?? false, subject: subject, topology: path,
             distances: distances, loads: loads, length: length, schedule: schedule.map(\.step),
             expectations: try fields.optional("expect").map(expectations.expectations) ?? [],
-            release: try fields.optional("release").map(release) ?? Release.latest, exports: exports, partner: partner)
+            release: try fields.optional("release").map(release) ?? Release.latest, exports: exports, partner: partner,
+            caches: caches)
     }
 
     private static func name(of source: String) throws(DocumentError) -> String {
@@ -86,7 +89,7 @@ extension Scenario {
     }
 
     private static func promises(_ value: YAMLValue) throws(DocumentError) -> [String] {
-        let known = (1...27).map { "R\($0)" }
+        let known = (1...28).map { "R\($0)" }
         for item in try value.items() where !known.contains(try item.text()) {
             throw item.error("'\(try item.text())' is no promise; known are R1 to R\(known.count)")
         }

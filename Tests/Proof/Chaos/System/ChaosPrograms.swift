@@ -35,7 +35,7 @@ package struct ChaosPrograms: Sendable {
         if usesPlugin { try Self.check(plugin, "build it") }
         let asksDoctor = scenario.schedule.contains { if case .doctor = $0.fault { true } else { false } }
         if asksDoctor || scenario.needsProxy || !scenario.changes.isEmpty { try Self.check(command, "build it") }
-        if scenario.hasDrills || !scenario.exports.isEmpty || scenario.partner != nil {
+        if scenario.hasDrills || !scenario.exports.isEmpty || scenario.partner != nil || scenario.caches != nil {
             try Self.check(command, "build it")
         }
         if scenario.needsRelease { try scenario.release.checkPrograms() }

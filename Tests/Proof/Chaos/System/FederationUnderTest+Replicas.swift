@@ -11,6 +11,7 @@ extension FederationUnderTest {
     package func replicaDigests() async throws -> [RunRecord.ReplicaDigest] {
         // The nodes are stopped next, and these loads need them to count their keys.
         await proxies.finishLoads()
+        await finishCaches()
         let placements = scenario.changes.compactMap { change in
             switch change {
             case .restore(let placement, _), .recover(let placement): placement

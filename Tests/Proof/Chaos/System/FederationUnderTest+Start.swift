@@ -46,6 +46,7 @@ extension FederationUnderTest {
         for placement in scenario.exports { try await startExporter(of: placement) }
         if scenario.hasDrills { try await allowDrills() }
         try await startPartner()
+        if let churn = scenario.caches { try await startCaches(churn) }
         let version = await statusClient.status(of: nodes.first ?? "", timeout: .seconds(2))?.version ?? ""
         if !version.isEmpty { state.withLock { $0.version = "clavigerd \(version)" } }
     }
@@ -119,6 +120,7 @@ extension FederationUnderTest {
 
     package func end() async {
         await state.withLock { exchange(&$0.partnerLoad, with: nil) }?.cancel()
+        await state.withLock { exchange(&$0.cacheLoad, with: nil) }?.stop()
         await subscriber?.end()
         let (watch, statusClient) = state.withLock { state in
             let taken = (state.watch, state.statusClient)

@@ -33,6 +33,7 @@ package final class FederationUnderTest: FederationSystem {
         var restores: [RunRecord.Restore] = []
         var operations = RunRecord.Operations()
         var partnerLoad: PartnerLoad?
+        var cacheLoad: CacheLoad?
     }
 
     /// What a node is started with.
@@ -170,6 +171,7 @@ package final class FederationUnderTest: FederationSystem {
         proxies.beginLoads(for: scenario.length, in: self)
         subscriber?.beginClock()
         state.withLock { $0.partnerLoad }?.begin(for: scenario.length)
+        state.withLock { $0.cacheLoad }?.begin(for: scenario.length)
     }
 
     // MARK: - Clients

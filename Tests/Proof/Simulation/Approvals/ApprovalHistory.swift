@@ -9,6 +9,8 @@ struct ApprovalHistory {
         var hasApprovers = false
         var configured: Int64?
         var releasedBefore: Int64 = 0
+        /// The default of the tenant `acme`.
+        var caching = CachePolicy.off
 
         var minimum: Int64 { configured ?? (hasApprovers ? 30 * Milliseconds.day : 0) }
     }
@@ -23,8 +25,9 @@ struct ApprovalHistory {
     var releasedAt: Int64?
 }
 
-/// I41: where there are approvers, only an approved entry removes them, shortens the minimum audit retention or
-/// releases records, and no entry closes the placement. The rows of every replica show what those entries have made.
+/// I41: where there are approvers, only an approved entry removes them, shortens the minimum audit retention, releases
+/// records or raises a cache policy, and no entry closes the placement. The rows of every replica show what those
+/// entries have made.
 extension SimulatedFederation {
     func followApprovals(entryAt index: LogIndex, with outcome: CommandOutcome, of known: GroupHistory) {
         guard let entry = known.applied[index], let command = try? KeyCommandCodec.decode(entry.payload) else { return }
@@ -51,6 +54,13 @@ extension SimulatedFederation {
             weakens = protection.hasApprovers && minimum < protection.minimum
             if weakens { events.note(.retentionShortened) }
             protection.configured = minimum
+        case .lifecycle(.setTenantCaching(let tenant, let policy)) where tenant.rawValue == "acme":
+            let present = protection.caching
+            let allowsMore =
+                present.maxMessages != 0 && (policy.maxMessages == 0 || policy.maxMessages > present.maxMessages)
+            weakens = protection.hasApprovers && !policy.isOff && (policy.maxAge > present.maxAge || allowsMore)
+            if weakens { events.note(.cacheRaiseApproved) }
+            protection.caching = policy
         case .access(.releaseAudit):
             weakens = true
             events.note(.pruneApproved)
@@ -79,7 +89,8 @@ extension SimulatedFederation {
         guard view.placement != nil else { return }
         let shown = ApprovalHistory.Protection(
             hasApprovers: !view.approvers.isEmpty, configured: view.lifecycle.settings.auditRetention,
-            releasedBefore: view.auditRetention.releasedBefore)
+            releasedBefore: view.auditRetention.releasedBefore,
+            caching: view.tenants.first { $0.name.rawValue == "acme" }?.caching.policy ?? .off)
         let releasedAt = known.wraps.approvals.releasedAt.take()
         defer { known.wraps.approvals.protection = shown }
         guard var expected = known.wraps.approvals.protection else {

@@ -61,6 +61,12 @@ extension SimulatedFederation {
         guard view.featureLevel >= FeatureLevel.guardedEvidence else {
             return (.raiseFeatureLevel(FeatureLevel.guardedEvidence), "upgrade")
         }
+        if plan.faults.contains(.caches), random.draw(below: 3) == 0,
+            let tenant = view.tenants.first(where: { $0.name.rawValue == "acme" })
+        {
+            let policy = random.draw(below: 2) == 0 ? CachePolicy(maxAge: 3000) : CachePolicy.off
+            return (.lifecycle(.setTenantCaching(tenant.name, policy)), "cache-\(policy.maxAge)")
+        }
         switch random.draw(below: 8) {
         case 0 where !view.approvers.isEmpty: return removal
         case 0...2 where view.approvers.isEmpty:

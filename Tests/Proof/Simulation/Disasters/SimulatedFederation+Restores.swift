@@ -145,7 +145,7 @@ extension SimulatedFederation {
                 && loaded.versions.map(\.isAutomatic) == saved.versions.map(\.isAutomatic)
                 && loaded.versions.map(\.createdInVaultAt) == saved.versions.map(\.createdInVaultAt)
                 && loaded.name == saved.name && loaded.transit == saved.transit && loaded.object == saved.object
-                && loaded.specification == saved.specification
+                && loaded.specification == saved.specification && loaded.caching == saved.caching
         }
         checker.require(isEqual, "I38", "the restore of \(backup.name) has loaded other keys than the backup has")
         let saved = backup.image.resources.filter { $0.id.has(.backedUp) }
@@ -180,14 +180,16 @@ extension SimulatedFederation {
             key.name.key.hasPrefix("d") || key.object != nil
                 ? RepeatedChange.changeVersion(key.id, .first, .destroyed, at: 1) : .disableKey(key.id)
         }
-        let changes = changesOfKeys + deletions + secretDestructions(toRedoIn: view) + scheduleStops(toRedoIn: view)
-        take(.redo(changes, attempt: attempt), for: job, at: node) { [unowned self] _ in
+        var changes = changesOfKeys + deletions + secretDestructions(toRedoIn: view) + scheduleStops(toRedoIn: view)
+        changes += cacheChanges(toRedoIn: view)
+        take(.redo(changes, attempt: attempt), for: job, at: node) { [unowned self, changes] _ in
             let restoration = view.placement?.restoration
             if restoration?.attempt == attempt, restoration?.stage == .redoing {
                 for case .disableKey(let id) in changes {
                     checker.require(view.key(id)?.key.isEnabled == false, "I38", "a redo has left a key enabled")
                 }
                 checkRedoneSecrets(changes, in: view)
+                checkRedoneCaching(changes, in: view)
                 for case .deleteResource(let id, _) in changes {
                     events.note(id.accessKeyName == nil ? .resourceDeletionRedone : .revocationRedone)
                     checker.require(view.resource(id) == nil, "I38", "a redo has left a deleted resource")

@@ -231,6 +231,13 @@ extension SimulatedPartnership {
         {
             return "has diverged, and is not enabled as its owner is"
         }
+        let isCurrent =
+            subscription.revision == KeyRevision(publication: publication.serial, generation: key.generation)
+        if let copy, isCurrent, !hasHadDisaster, subscription.ownerStatus == .published, subscription.wipe == nil {
+            let policy = key.caching.policy ?? .off
+            guard CachePolicy(of: copy, tenant: nil) == policy else { return "has another cache policy than its owner" }
+            if !policy.isOff { note(.cachePolicyCopied) }
+        }
         // A disaster may have cost either side the newer subscription, publication or versions.
         let mayBeStuck = subscription.hasDiverged || [.superseded, .revoked].contains(subscription.ownerStatus)
         if hasHadDisaster, mayBeStuck { return nil }

@@ -102,6 +102,9 @@ extension SimulatedPartnership {
             return .createKey(creation)
         }
         let key = living[random.draw(below: living.count)]
+        if owner.federation.plan.faults.contains(.caches), random.draw(below: 6) == 0 {
+            return .lifecycle(.setCaching(key.name, SimulatedFederation.drawCachePolicy { random.draw(below: $0) }))
+        }
         switch random.draw(below: 80) {
         case 0: return .publication(.revoke(key.name, partner: subscriber.name))
         case 1: return adding(subscriber, operatedUnder: Self.forbiddenLaw, to: holder.view)

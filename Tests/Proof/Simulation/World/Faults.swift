@@ -90,6 +90,8 @@ package struct Faults: OptionSet, Hashable, Sendable {
     package static let schedules = Faults(rawValue: 1 << 55)
     /// With a reconfiguration or a disaster: placements have holders without a vote, which come, go and stay away.
     package static let nonVoters = Faults(rawValue: 1 << 56)
+    /// With `resources` or `partners`: operators set cache policies. With the first, callers also cache data keys.
+    package static let caches = Faults(rawValue: 1 << 58)
     /// Snapshots are read and removed groups swept as slowly as large ones, and broken transfers expire soon.
     package static let backgroundWork = Faults(rawValue: 1 << 61)
     /// One caller writes more than a placement has idempotency records for.
@@ -124,7 +126,7 @@ package struct Faults: OptionSet, Hashable, Sendable {
         (.rivalOperators, "rival-operators"), (.auditRecords, "audit-records"), (.approvals, "approvals"),
         (.resources, "resources"), (.clusterRecords, "cluster-records"),
         (.objects, "objects"), (.partners, "partners"), (.leases, "leases"), (.schedules, "schedules"),
-        (.nonVoters, "non-voters"),
+        (.nonVoters, "non-voters"), (.caches, "caches"),
         (.backgroundWork, "background-work"), (.floods, "floods"),
     ]
 

@@ -67,6 +67,7 @@ extension SimulatedFederation {
             operateSecrets()
             if plan.faults.contains(.leases) { operateLeases() }
             if plan.faults.contains(.clusterRecords) { operateClusterRecords() }
+            if plan.faults.contains(.caches) { beginCaches() }
         }
         if plan.faults.contains([.objects, .turnover]) { operateObjects() }
         exportKeys()

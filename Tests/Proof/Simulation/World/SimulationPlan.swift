@@ -94,7 +94,7 @@ package struct SimulationPlan: Hashable, Sendable {
         let share = 1 + random.draw(below: 8)
         let drawnLater: Faults = [
             .clouds, .reconfigurations, .lifecycle, .disasters, .auditRecords, .approvals, .resources,
-            .clusterRecords, .objects, .partners, .leases, .schedules, .largeGroups, .nonVoters,
+            .clusterRecords, .objects, .partners, .leases, .schedules, .largeGroups, .nonVoters, .caches,
         ]
         for (fault, _) in Faults.names where fault.isDisjoint(with: drawnLater) && random.draw(below: 8) < share {
             drawn.insert(fault)
@@ -126,6 +126,7 @@ package struct SimulationPlan: Hashable, Sendable {
         if faults.contains(.resources), random.draw(below: 4) > 0 { faults.insert(.schedules) }
         let mayHaveNonVoters = isReconfigured && faults.contains(.turnover) && !faults.contains(.partners)
         if mayHaveNonVoters, random.draw(below: 2) == 0 { faults.insert(.nonVoters) }
+        if !faults.isDisjoint(with: [.resources, .partners]), random.draw(below: 2) == 0 { faults.insert(.caches) }
     }
 
     /// From a source of its own, so that the choices before and after it stay as they are.

@@ -158,6 +158,7 @@ package enum RareEvent: Int, Hashable, Sendable, CaseIterable {
     case deliveryNotRecorded, receiptOpenAfterLease, copyWipedBySilence
     case approvedRequestRevoked, firstRequestRevoked, partnerRemovedUnderRequest, restoreUndidWipe
     case snapshotReadInBackground, sweptInBackground, crashInBackgroundWork, transferDiscarded, floodOutlived
+    case cacheServed, cacheOutlivedKey, cacheRenewalRefused, cacheRaiseApproved, cachePolicyRedone, cachePolicyCopied
     case historyOrdered, historyUnknown
 
     package var name: String {

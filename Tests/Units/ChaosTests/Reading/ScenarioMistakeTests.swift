@@ -8,7 +8,7 @@ struct ScenarioMistakeTests {
     static let inWhole: KeyValuePairs<String, String> = [
         "short: yes => shrt: yes": "shrt: unknown field; did you mean 'short'? \(keys)",
         "short: yes => short: true": "short: 'true' is neither 'yes' nor 'no'",
-        "[R1, R16] => [R1, R28]": "promises[1]: 'R28' is no promise; known are R1 to R27",
+        "[R1, R16] => [R1, R99]": "promises[1]: 'R99' is no promise; known are R1 to R28",
         "short: yes => subject: consul": "subject: 'consul' is not a known value; expected one of: claviger, etcd",
         "short: yes => release: 0.0": "release: '0.0' is no release; known are 0.1, 0.2",
         "local.yaml => lokal.yaml": "topology: ../topology/lokal.yaml: cannot be opened: No such file or directory",
@@ -50,7 +50,7 @@ struct ScenarioMistakeTests {
 
     static let keys =
         "expected one of: title, promises, short, subject, topology, distances, load, length, schedule, expect, release"
-        + ", export, partner"
+        + ", export, partner, caches"
     static let regions = "expected one of: eu-west, eu-central, eu-north, us-east, us-central, us-west"
     static let noLoad =
         "there is no such load of claviger; expected one of: writes, lifecycle, crypto, kubernetes, probe, pinned, "

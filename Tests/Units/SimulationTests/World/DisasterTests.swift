@@ -27,6 +27,7 @@ struct DisasterTests {
             ]
         ),
         ([.restores, .turnover, .resources, .clusterRecords], [.resourcesRestored, .neededVersionRefused]),
+        ([.restores, .turnover, .resources, .caches], [.cachePolicyRedone]),
         ([.restores, .turnover, .objects], [.objectRestored]),
         ([.restores, .turnover, .resources, .leases, .schedules], [.pendingLeaseLost, .secretRenewed]),
         ([.recoveries, .returningDisks, .turnover, .resources, .leases, .schedules], [.pendingLeaseLost]),

@@ -15,6 +15,7 @@ struct PartnershipTests {
             [.ownerEndedLease, .leaseEndedByCount, .copyRevoked, .copyResubscribed, .wipeAcknowledged]
         ),
         (changes([.turnover, .loss]), [.deliveryNotRecorded, .receiptOpenAfterLease, .copyWipedBySilence]),
+        (changes(.caches), [.cachePolicyCopied]),
         (changes(.restores), [.publicationInterrupted, .partnerWipeAttested]),
         // Operators publish again only if the faults outlast the restore.
         (changes(.restores, trouble: 20_000), [.keyWithheld, .subscriptionDiverged]),
@@ -52,7 +53,7 @@ struct PartnershipTests {
 
     @Test func `the partners pull until a destruction that the network has delayed is committed`() {
         var plan = SimulationPlan(seed: 876_966_684_112)
-        plan.faults.subtract(.largeGroups)
+        plan.faults.subtract([.largeGroups, .caches])
         let result = SeedRun.result(of: plan)
         #expect(result.violation == nil, "\(result.failure(commit: nil).joined(separator: "\n"))")
     }

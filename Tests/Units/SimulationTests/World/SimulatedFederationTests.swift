@@ -39,7 +39,7 @@ struct SimulatedFederationTests {
 
     @Test func `the check of approvers counts the first items of a refused load`() {
         var plan = SimulationPlan(seed: 1142)
-        plan.faults.subtract([.largeGroups, .nonVoters])
+        plan.faults.subtract([.largeGroups, .nonVoters, .caches])
         let result = SeedRun.result(of: plan)
         #expect(result.violation == nil, "\(String(describing: result.violation))")
     }
@@ -48,7 +48,7 @@ struct SimulatedFederationTests {
     func staysMended(seed: UInt64) {
         let later: Faults = [
             .reconfigurations, .lifecycle, .disasters, .auditRecords, .resources, .clusterRecords, .objects, .partners,
-            .leases, .schedules, .largeGroups, .nonVoters,
+            .leases, .schedules, .largeGroups, .nonVoters, .caches,
         ]
         let result = SeedRun.result(of: seed, faults: SimulationPlan(seed: seed).faults.subtracting(later))
         #expect(result.violation == nil, "seed \(seed): \(String(describing: result.violation))")
@@ -74,7 +74,7 @@ struct SimulatedFederationTests {
         let result = SeedRun.result(
             of: 52955,
             faults: SimulationPlan(seed: 52955).faults.subtracting([
-                .auditRecords, .clouds, .clusterRecords, .objects, .partners, .largeGroups, .nonVoters,
+                .auditRecords, .clouds, .clusterRecords, .objects, .partners, .largeGroups, .nonVoters, .caches,
             ]))
         #expect(result.violation == nil, "\(String(describing: result.violation))")
     }
@@ -86,7 +86,7 @@ struct SimulatedFederationTests {
 
     @Test("No disk is lost while it alone can tell a node where another one went") func lossAfterMove() {
         let faults = SimulationPlan(seed: 900_000_000_010).faults.subtracting([
-            .clouds, .clusterRecords, .objects, .partners, .largeGroups, .nonVoters,
+            .clouds, .clusterRecords, .objects, .partners, .largeGroups, .nonVoters, .caches,
         ])
         let result = SeedRun.result(of: 900_000_000_010, faults: faults)
         #expect(result.violation == nil, "\(String(describing: result.violation))")
@@ -111,7 +111,9 @@ struct SimulatedFederationTests {
     /// Later faults would give these seeds another course than the one that showed the mistake.
     private static func resultWithoutClusters(of seed: UInt64) -> SimulationResult {
         var plan = SimulationPlan(seed: seed)
-        plan.faults.subtract([.clusterRecords, .objects, .partners, .leases, .schedules, .largeGroups, .nonVoters])
+        plan.faults.subtract([
+            .clusterRecords, .objects, .partners, .leases, .schedules, .largeGroups, .nonVoters, .caches,
+        ])
         return SeedRun.result(of: plan)
     }
 
@@ -161,6 +163,8 @@ struct SimulatedFederationTests {
             ]
         ),
         ([.approvals, .crashes, .shortLogs], [.retentionShortened, .pruneApproved]),
+        ([.caches, .resources, .turnover, .partitions], [.cacheServed, .cacheOutlivedKey, .cacheRenewalRefused]),
+        ([.caches, .approvals, .crashes], [.cacheRaiseApproved]),
         ([.approvals, .turnover, .crashes], [.versionExported]),
         (
             [.objects, .resources, .turnover, .crashes, .shortLogs],
@@ -248,7 +252,7 @@ struct SimulatedFederationTests {
 
     @Test("With all faults together every rare event happens within few seeds") func rareEvents() {
         let everything = Faults.names.reduce(into: Faults()) { $0.insert($1.fault) }
-            .subtracting([.reconfigurations, .disasters, .partners, .leases, .schedules, .largeGroups])
+            .subtracting([.reconfigurations, .disasters, .partners, .leases, .schedules, .largeGroups, .caches])
         var totals = SimulationTotals()
         for seed: UInt64 in 1...30 { totals.add(SeedRun.result(of: seed, faults: everything)) }
         // Among all faults a leader seldom lives long enough to find its disk slow.
