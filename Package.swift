@@ -435,7 +435,7 @@ let package = Package(
         .target(
             name: "Fuzzing",
             dependencies: [
-                "DatabaseServing",
+                "DatabaseServing", "CacheSidecar",
                 "PKCS11Daemon",
                 "CPlatform", "CFuzzer", "Bytes", "Files", "UnaryGRPC", "Raft", "KeyModel", "ClientAPI", "YAMLGuard",
                 "Wire", "KeyCrypto", "Audit", "Topology", "Identity", "Authority", "Storage", "Peering", "Cluster",
@@ -556,6 +556,9 @@ let package = Package(
         .testTarget(name: "KeyCryptoTests", dependencies: ["Bytes", "KeyCrypto", "TestSupport", crypto]),
         .testTarget(name: "DatabasePasswordsTests", dependencies: ["Bytes", "DatabasePasswords"]),
         .testTarget(name: "StreamEncryptionTests", dependencies: ["Bytes", "StreamEncryption", "TestSupport"]),
+        .testTarget(
+            name: "DataKeyCachingTests",
+            dependencies: ["ClavigerClient", "ClientAPI", "DataKeyCaching", "StreamEncryption", "TestSupport"]),
         .testTarget(
             name: "SealingTests",
             dependencies: ["Addressing", "Files", "YAMLGuard", "KeyCrypto", "Sealing", "TestSupport"]),
@@ -741,6 +744,7 @@ let waiting = [
     "LocalDeploymentTests", "NodeEndpointsTests", "ObjectStorageTests", "AuditTests", "BackupTests", "ComplianceTests",
     "ChaosTests", "ReferenceTests", "PeeringTests", "SealingTests", "UnaryGRPCTests", "TransportTests",
     "HTTPServerTests", "AWSKMSTests", "VaultAPITests", "ConsoleServerTests", "DatabaseServingTests",
+    "DataKeyCachingTests",
 ]
 for target in package.targets where waiting.contains(target.name) {
     target.swiftSettings?.append(.unsafeFlags(["-Onone"]))

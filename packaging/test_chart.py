@@ -266,6 +266,21 @@ class Proxies(unittest.TestCase):
             url = named(spec["containers"][0]["env"], variable)["value"]
             self.assertIn(url.replace("http://", "--listen="), spec["initContainers"][0]["args"])
 
+    def test_the_cache_scales_with_its_application_which_alone_reaches_it(self) -> None:
+        text = (KUBERNETES / "cache-sidecar.yaml").read_text()
+        target = of_kind("HorizontalPodAutoscaler", text)["shop"]["spec"]["scaleTargetRef"]
+        deployment = of_kind(target["kind"], text)[target["name"]]["spec"]
+        [sidecar] = deployment["template"]["spec"]["initContainers"]
+        [application] = deployment["template"]["spec"]["containers"]
+        address = named(application["env"], "CACHE_ADDRESS")["value"]
+        self.assertNotIn("replicas", deployment)
+        self.assertIn(address.replace("unix://", "--socket="), sidecar["args"])
+        self.assertIn(f"--allow-user={application['securityContext']['runAsUser']}", sidecar["args"])
+        self.assertIn(f"--metrics-address=0.0.0.0:{sidecar['startupProbe']['httpGet']['port']}", sidecar["args"])
+        self.assertEqual([mount["name"] for mount in application["volumeMounts"]], ["claviger-socket"])
+        for container in (sidecar, application):
+            self.assertIn("cpu", container["resources"]["requests"])
+
     def test_the_clients_of_the_vault_api_call_the_service_of_a_gateway(self) -> None:
         [service] = [name for name in render("Service", {"proxies": [PROXY]}) if "proxy" in name]
         for file in ("external-secrets.yaml", "secrets-store-csi.yaml"):

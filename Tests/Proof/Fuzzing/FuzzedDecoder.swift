@@ -95,6 +95,7 @@ extension FuzzedDecoder {
         ConsensusDecoders.all + DiskDecoders.all + KeyDecoders.all + CryptoDecoders.all + CertificateDecoders.all
         + TokenDecoders.all
         + DocumentDecoders.all + NetworkDecoders.all + RequestDecoders.all + BackupDecoders.all + KeyFormatDecoders.all
+        + CacheDecoders.all
         + StreamDecoders.all + AWSDecoders.all + VaultDecoders.all + KubernetesDecoders.all + TTLVDecoders.all
         + KMIPDecoders.all + TraceDecoders.all
 
