@@ -39,7 +39,7 @@ def test_a_restore_brings_policies_back_and_its_redo_only_lowers_them(federation
     audit = site.export("age 60000 ms, messages 0")
     site.lose_everything()
 
-    site.claviger(f"{site.release()} {audit} --redo")
+    site.claviger(f"{site.release()} {audit} --redo --yes")
 
     site.expect_opens("kept")
     rows = {name: site.json(f"key cache eu/acme/{name}") for name in ("kept", "lowered", "raised", "inheriting")}
