@@ -29,6 +29,7 @@ struct KeyClientStreamTests {
             try await checkSequences(keys, stream: stream)
             try await checkInterruptions(keys)
             try await checkFiles(keys, stream: stream)
+            try await checkMessages(keys, stream: stream)
             await keys.close()
         }
     }
@@ -62,6 +63,18 @@ struct KeyClientStreamTests {
             }
         }
         await #expect(throws: Self.rejected) { try await collected(keys.decryptStream(pieces(stream, of: 5000))) }
+    }
+
+    /// The key has no cache policy, so each message takes a call.
+    private func checkMessages(_ keys: KeyClient, stream: [UInt8]) async throws {
+        let cache = DataKeyCache(keys)
+        let message = try await cache.seal(Self.plaintext, key: Self.name, context: Self.context)
+        let asStream = try await collected(keys.decryptStream(pieces(message, of: 5000), context: Self.context))
+        let asMessage = try await cache.open(stream, context: Self.context)
+        #expect(asStream.elementsEqual(Self.plaintext))
+        #expect(asMessage.elementsEqual(Self.plaintext))
+        #expect(cache.statistics.uncachedCalls == 2)
+        #expect(cache.statistics.entries == 0)
     }
 
     private func checkInterruptions(_ keys: KeyClient) async throws {

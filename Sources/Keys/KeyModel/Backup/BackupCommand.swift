@@ -50,4 +50,14 @@ package enum BackupItem: Hashable, Sendable {
         default: nil
         }
     }
+
+    /// Whether the item has a field that needs the feature level `cachedDataKeys`.
+    package var concernsCaches: Bool {
+        switch self {
+        case .lifecycle(let settings, _): settings.formerStaleness != 0
+        case .tenant(let tenant): !tenant.caching.isUnused
+        case .key(let key): !key.caching.isUnused
+        default: false
+        }
+    }
 }

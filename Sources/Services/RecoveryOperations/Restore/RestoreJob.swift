@@ -120,6 +120,10 @@ actor RestoreJob {
 
     /// The item for its new home. Old epoch keys never enter a store: tenant keys come under the present one.
     private func adapted(_ item: BackupItem, under epoch: EpochNumber) throws -> BackupItem {
+        if item.concernsCaches, options.mode != .drill {
+            // An older program could not read the entry, and would halt.
+            try FeatureLevel.require(FeatureLevel.cachedDataKeys, inForce: runtimeLevel)
+        }
         switch item {
         case .approvers(var approvers):
             approvers.group = runtime.group.rawValue

@@ -49,7 +49,9 @@ enum Repository {
     /// Modules that are functions of their inputs: the same input gives the same output on every replica, for ever.
     static let pure: Set<String> = ["Raft", "KeyModel"]
     /// Modules without suspension points: what runs there runs to its end, in a simulator too.
-    static let synchronous: Set<String> = ["Raft", "KeyModel", "Wire", "Storage", "KeyReplication", "Simulation"]
+    static let synchronous: Set<String> = [
+        "Raft", "KeyModel", "Wire", "Storage", "KeyReplication", "DataKeyCaching", "Simulation",
+    ]
 
     static func text(_ path: String) throws -> String {
         try String(contentsOf: root.appendingPathComponent(path), encoding: .utf8)
