@@ -30,8 +30,8 @@ package struct CachePolicy: Hashable, Sendable {
     /// The lower one of each bound.
     package func limited(to other: CachePolicy) -> CachePolicy {
         guard !isOff, !other.isOff else { return .off }
-        let messages = [maxMessages, other.maxMessages].filter { $0 != 0 }.min() ?? 0
-        return CachePolicy(maxAge: min(maxAge, other.maxAge), maxMessages: messages)
+        let bounds: [UInt64] = [maxMessages, other.maxMessages].filter { $0 != 0 }
+        return CachePolicy(maxAge: min(maxAge, other.maxAge), maxMessages: bounds.min() ?? 0)
     }
 
     func check() throws(Refusal) {

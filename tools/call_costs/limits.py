@@ -1,0 +1,17 @@
+"""What a call may cost. Lower a limit together with the change that saves the work."""
+
+from call_costs.profile import Cost
+
+# For each call, or for each item of a batch. Each limit is about 5 % above the count in docs/design/performance.md.
+LIMITS = {
+    "Encrypt": Cost(instructions=1, allocations=1),
+    "Decrypt": Cost(instructions=1, allocations=1),
+    "EncryptBatch": Cost(instructions=1, allocations=1),
+    "DecryptBatch": Cost(instructions=1, allocations=1),
+}
+
+
+def is_within_limit(name: str, cost: Cost) -> bool:
+    """A count of zero means that nothing was counted."""
+    limit = LIMITS[name]
+    return 0 < cost.instructions <= limit.instructions and 0 < cost.allocations <= limit.allocations
