@@ -1,12 +1,12 @@
 """Counts the instructions and allocations that a node spends on a call, and exits with 1 if one is above its limit."""
 
 import argparse
-import shutil
 import sys
 from pathlib import Path
 
 from call_costs.counted_node import CountedNode
 from call_costs.limits import LIMITS, is_within_limit
+from call_costs.profile import cost_per_item
 from call_costs.workloads import KEY, Client
 from local_federation import Federation, Programs, RunError
 from local_federation.signals import interrupt_on_signals
@@ -35,10 +35,10 @@ def _measure(federation: Federation, profiles: Path | None) -> int:
         # The first calls fill caches, and resolve symbols and type metadata.
         for workload in workloads:
             workload.run()
-        node.measure_idleness()
         print(f"{'call':<14}{'instructions':>14}{'limit':>10}{'allocations':>14}{'limit':>8}")
         for workload in workloads:
-            cost = node.cost_of(workload.run) * (1 / (workload.calls * workload.items_per_call))
+            threads = node.profile(workload.run)
+            cost = cost_per_item(threads.values(), items=workload.calls * workload.items_per_call)
             limit = LIMITS[workload.name]
             print(
                 f"{workload.name:<14}{cost.instructions:>14.0f}{limit.instructions:>10.0f}"
@@ -48,7 +48,8 @@ def _measure(federation: Federation, profiles: Path | None) -> int:
             above += not is_within_limit(workload.name, cost)
             if profiles:
                 profiles.mkdir(parents=True, exist_ok=True)
-                shutil.copy(node.last_profile, profiles / workload.name)
+                for thread, profile in threads.items():
+                    (profiles / f"{workload.name}.{thread}").write_text(profile, encoding="utf-8")
     print(f"{len(workloads)} kinds of calls, {above} above their limits")
     return above
 

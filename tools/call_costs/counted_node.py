@@ -2,17 +2,17 @@
 
 import os
 import shutil
-import time
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from pathlib import Path
 
-from call_costs.profile import Cost, read_cost
 from local_federation import Federation, RunError, Server
 
 # It is no preferred leader, so its slowness under callgrind causes no election.
 NODE = "eu-north"
-_IDLE_SECONDS = 5
+# A call runs on these two threads. The others work by timers, so their share would grow with the slowness of the
+# machine. Each is known by a function of a library, because a packaged program has no symbols of its own.
+_THREADS = {"event-loop": "EVP_MAC_final", "audit": "sqlite3_bind_blob"}
 
 
 class CountedNode:
@@ -20,7 +20,6 @@ class CountedNode:
         self._federation = federation
         self._server = server
         self._dumps = 0
-        self._idle_per_second = Cost(0, 0)
 
     @classmethod
     @contextmanager
@@ -38,6 +37,7 @@ class CountedNode:
             "--tool=callgrind",
             "--instr-atstart=no",
             "--compress-strings=no",
+            "--separate-threads=yes",
             "--fair-sched=yes",
             f"--callgrind-out-file={federation.folder}/profile",
             f"--vgdb-prefix={federation.folder}/vgdb",
@@ -53,28 +53,21 @@ class CountedNode:
         finally:
             server.kill()
 
-    def measure_idleness(self) -> None:
-        """Timers run whether or not calls come. Their share would grow with the slowness of the machine."""
-        cost, seconds = self._count(lambda: time.sleep(_IDLE_SECONDS))
-        self._idle_per_second = cost * (1 / seconds)
-
-    def cost_of(self, work: Callable[[], None]) -> Cost:
-        cost, seconds = self._count(work)
-        return cost - self._idle_per_second * seconds
-
-    @property
-    def last_profile(self) -> Path:
-        return self._federation.folder / f"profile.{self._dumps}"
-
-    def _count(self, work: Callable[[], None]) -> tuple[Cost, float]:
+    def profile(self, work: Callable[[], None]) -> dict[str, str]:
+        """Returns callgrind's file for each thread that serves calls."""
         self._tell("zero")
-        started = time.monotonic()
         work()
-        seconds = time.monotonic() - started
         self._tell("dump")
         self._dumps += 1
-        with self.last_profile.open(encoding="utf-8", errors="replace") as lines:
-            return read_cost(lines), seconds
+        files = self._federation.folder.glob(f"profile.{self._dumps}-*")
+        texts = [file.read_text(encoding="utf-8", errors="replace") for file in files]
+        profiles = {}
+        for thread, function in _THREADS.items():
+            callers = [text for text in texts if f"cfn={function}" in text]
+            if len(callers) != 1:
+                raise RunError(f"{len(callers)} threads have called {function}, and not one. Adapt {__file__}.")
+            profiles[thread] = callers[0]
+        return profiles
 
     def _tell(self, *command: str) -> None:
         # vgdb would otherwise interrupt a sleeping process with ptrace, which containers often forbid.

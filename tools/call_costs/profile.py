@@ -14,19 +14,18 @@ class Cost:
     instructions: float
     allocations: float
 
-    def __sub__(self, other: "Cost") -> "Cost":
-        return Cost(self.instructions - other.instructions, self.allocations - other.allocations)
 
-    def __mul__(self, factor: float) -> "Cost":
-        return Cost(self.instructions * factor, self.allocations * factor)
+def cost_per_item(profiles: Iterable[str], *, items: int) -> Cost:
+    costs = [_total(profile) for profile in profiles]
+    return Cost(sum(cost.instructions for cost in costs) / items, sum(cost.allocations for cost in costs) / items)
 
 
-def read_cost(lines: Iterable[str]) -> Cost:
+def _total(profile: str) -> Cost:
     instructions: int | None = None
     allocations = 0
     caller = ""
     callee = ""
-    for line in lines:
+    for line in profile.splitlines():
         if line.startswith("fn="):
             caller = _function(line)
         elif line.startswith("cfn="):

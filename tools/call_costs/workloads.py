@@ -71,10 +71,10 @@ class Client:
             _require([item.result.plaintext for item in items] == [PLAINTEXT] * BATCH_ITEMS)
 
         return [
-            Workload("Encrypt", calls=500, items_per_call=1, call=encrypt),
-            Workload("Decrypt", calls=500, items_per_call=1, call=decrypt),
-            Workload("EncryptBatch", calls=20, items_per_call=BATCH_ITEMS, call=encrypt_batch),
-            Workload("DecryptBatch", calls=20, items_per_call=BATCH_ITEMS, call=decrypt_batch),
+            Workload("Encrypt", calls=300, items_per_call=1, call=encrypt),
+            Workload("Decrypt", calls=300, items_per_call=1, call=decrypt),
+            Workload("EncryptBatch", calls=10, items_per_call=BATCH_ITEMS, call=encrypt_batch),
+            Workload("DecryptBatch", calls=10, items_per_call=BATCH_ITEMS, call=decrypt_batch),
         ]
 
     def _call(self, name: str, **fields: object) -> Any:

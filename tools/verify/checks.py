@@ -48,6 +48,14 @@ def lease_ends(context: Context) -> str:
     return output.conclude(totals[0], is_good=int(totals[1]) > 0 and int(totals[2]) == 0)
 
 
+def call_costs(context: Context) -> str:
+    output = context.run(["make", "--assume-old=build", "bench-costs"])
+    totals = output.require(r"(\d+) kinds of calls, (\d+) above their limits")
+    instructions, allocations = output.require(r"Encrypt +(\d+) +\d+ +(\S+)").groups()
+    figure = f"an Encrypt takes {instructions} instructions and {allocations} allocations; {totals[0]}"
+    return output.conclude(figure, is_good=int(totals[1]) > 0 and int(totals[2]) == 0)
+
+
 def audit_search(context: Context) -> str:
     output = context.run([BUILD / "claviger-bench", "audit"])
     key = output.require(r"one key +\d+ +(\S+)")

@@ -42,6 +42,7 @@ STEPS: tuple[Step, ...] = (
     Step("kmip-clients", partial(checks.tests, stage="kmip-clients"), PAGES_TOO, needs=("deps-kmip",)),
     Step("databases", partial(checks.tests, stage="databases"), PAGES_TOO, needs=("deps-databases",)),
     Step("bench-leases", checks.lease_ends, PAGES_TOO, limit_minutes=20, needs=("deps-databases",)),
+    Step("bench-costs", checks.call_costs, CODE, limit_minutes=20, needs=("deps-costs",)),
     Step("bench-audit", checks.audit_search, CODE, limit_minutes=20),
     Step("bench-balance", checks.balance, CODE, limit_minutes=20),
     Step("bench-cache", checks.cache, CODE, limit_minutes=20),

@@ -25,7 +25,11 @@ package enum NameRules {
     package static func precedes(_ a: String, _ b: String) -> Bool { a.utf8.lexicographicallyPrecedes(b.utf8) }
 
     /// Equality of bytes, never of Unicode meaning.
-    package static func same(_ a: String, _ b: String) -> Bool { a.utf8.elementsEqual(b.utf8) }
+    package static func same(_ a: String, _ b: String) -> Bool {
+        var a = a
+        var b = b
+        return a.withUTF8 { a in b.withUTF8 { b in a.count == b.count && a.elementsEqual(b) } }
+    }
 
     private static func isBounded(_ text: String, by limit: Int, inner signs: String) -> Bool {
         var text = text

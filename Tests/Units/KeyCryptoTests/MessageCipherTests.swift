@@ -34,6 +34,19 @@ struct MessageCipherTests {
         #expect(try other.decrypt(ciphertext, key: key, associatedData: place) == plaintext)
     }
 
+    @Test("A cipher that changes between keys and contexts agrees with one that is new")
+    func changingKeys() throws {
+        let keys = [key, key, try shared(Array(1...32)), key]
+        let places = [place, try Place().data([("a", "c")]), place]
+        for turn in 0..<12 {
+            let key = keys[turn % keys.count]
+            let place = places[turn / 2 % places.count]
+            let ciphertext = try cipher.encrypt([UInt8(turn)], key: key, associatedData: place)
+            let new = try MessageCipher(incarnation: 2)
+            #expect(try new.decrypt(ciphertext, key: key, associatedData: place) == [UInt8(turn)])
+        }
+    }
+
     @Test("An empty or an over-long plaintext is refused by name")
     func limits() throws {
         #expect(throws: CryptoError.plaintextEmpty) { try encrypt([]) }

@@ -60,7 +60,8 @@ extension Operations {
                 let sealed = try await node.crypto.encrypt(request, in: node.context())
                 let opening = DecryptRequest(ciphertext: sealed.ciphertext, context: request.context)
                 #expect(try await node.crypto.decrypt(opening, in: node.context()).plaintext == [1, 2, 3])
-                let onLoop = node.crypto.decrypt(opening, in: node.context(), on: try node.crypto.makeLane())
+                var batch = CryptoBatch(service: node.crypto, context: node.context(), lane: try node.crypto.makeLane())
+                let onLoop = batch.decrypt(opening)
                 #expect(try onLoop.result.get().plaintext == [1, 2, 3])
                 await #expect(throws: KMSError(.permissionDenied, "")) {
                     try await node.crypto.decrypt(opening, in: node.context("spiffe://claviger.local/workload/other"))

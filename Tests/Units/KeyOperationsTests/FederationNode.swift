@@ -213,7 +213,10 @@ final class FederationNode: Sendable {
     ) async throws(KMSError) -> EncryptReply {
         let request = EncryptRequest(key: key, version: version, plaintext: plaintext, context: [("purpose", "test")])
         let lane = try crypto.makeLane()
-        return try await answer(context(principal)) { crypto.encrypt(request, in: $0, on: lane) }
+        return try await answer(context(principal)) { context in
+            var batch = CryptoBatch(service: crypto, context: context, lane: lane)
+            return batch.encrypt(request)
+        }
     }
 
     func decrypt(_ ciphertext: [UInt8], as principal: String = Federation.workload) async throws(KMSError)
@@ -221,7 +224,10 @@ final class FederationNode: Sendable {
     {
         let request = DecryptRequest(ciphertext: ciphertext, context: [("purpose", "test")])
         let lane = try crypto.makeLane()
-        return try await answer(context(principal)) { crypto.decrypt(request, in: $0, on: lane) }
+        return try await answer(context(principal)) { context in
+            var batch = CryptoBatch(service: crypto, context: context, lane: lane)
+            return batch.decrypt(request)
+        }
     }
 
     private func answer<Value: Sendable>(_ context: RequestContext, _ ask: (RequestContext) -> AuditedResult<Value>)

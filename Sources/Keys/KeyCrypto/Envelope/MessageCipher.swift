@@ -1,8 +1,8 @@
 /// Encrypts and decrypts messages under a key version with a key that is derived for each message and used once (suite
 /// 1).
 ///
-/// Not thread-safe: one per event loop, because it reuses its OpenSSL contexts and its working memory. A message costs
-/// about 2 µs. No nonce budget and no coordination between nodes: each message has its own 256-bit salt.
+/// Not thread-safe: one per event loop, because it reuses its OpenSSL contexts and its working memory. No nonce budget
+/// and no coordination between nodes: each message has its own 256-bit salt.
 package final class MessageCipher {
     /// Longest plaintext in bytes.
     package static let plaintextLimit = 65536
@@ -20,6 +20,10 @@ package final class MessageCipher {
     private let layout: Layout
     /// The digest of no context, which most calls have.
     private let emptyDigest: [UInt8]
+    /// The associated data whose hash is in the scratch. Consecutive messages often have the same.
+    private var hashedData: [UInt8]?
+    /// The serial of the key version with which `mac` was last started.
+    private var macKeySerial: UInt64?
 
     /// Regions of the scratch memory.
     private struct Layout {
@@ -176,19 +180,26 @@ package final class MessageCipher {
     }
 
     private func hash(_ associatedData: AssociatedData) throws(CryptoError) {
+        guard hashedData != associatedData.encoded else { return }
+        hashedData = nil
         try associatedData.encoded.withRawBytes { (encoded) throws(CryptoError) in
             try sha.hash(encoded, into: layout.contextHash)
         }
         layout.fixedHash.copyMemory(from: UnsafeRawBufferPointer(layout.contextHash))
+        hashedData = associatedData.encoded
     }
 
     /// Key, nonce and commitment of the message whose salt and associated-data hash are in the scratch.
     private func derive(from key: SharedSecret, version: UInt32) throws(CryptoError) {
         layout.version.storeBytes(of: version.bigEndian, as: UInt32.self)
-        try key.withUnsafeBytes { (key) throws(CryptoError) in
-            try CounterKDF.derive(
-                mac, key: key, fixedInput: UnsafeRawBufferPointer(layout.fixedInput), into: layout.derived)
+        if macKeySerial == key.serial {
+            try mac.restart()
+        } else {
+            macKeySerial = nil
+            try key.withUnsafeBytes { (key) throws(CryptoError) in try mac.start(key: key) }
+            macKeySerial = key.serial
         }
+        try CounterKDF.derive(started: mac, fixedInput: UnsafeRawBufferPointer(layout.fixedInput), into: layout.derived)
     }
 
     private static func slice(

@@ -3,7 +3,11 @@ import Synchronization
 /// A secret that many threads hold at once, such as a cached key version. Wiped with its last reference; prints as
 /// `redacted`.
 package final class SharedSecret: Sendable, Redacted {
+    private static let made = Atomic<UInt64>(0)
+
     package let bytes: SecretBytes
+    /// Tells this secret from every other one of the process, without keeping it alive.
+    let serial = SharedSecret.made.add(1, ordering: .relaxed).newValue
     /// The private key that the bytes encode, once parsed. It is kept here so that it ends with them.
     let parsed = Mutex<EVPKey?>(nil)
 

@@ -7,12 +7,13 @@ package final class AES256GCM {
     package static let nonceSize = 12
     package static let tagSize = 16
     private let context: OpaquePointer
-    private let algorithm: OpaquePointer
 
     package init() throws(CryptoError) {
-        algorithm = try Algorithms.aes256GCM.handle("AES-256-GCM")
+        let algorithm = try Algorithms.aes256GCM.handle("AES-256-GCM")
         guard let context = EVP_CIPHER_CTX_new() else { throw .libraryFailure("EVP_CIPHER_CTX_new") }
         self.context = context
+        // The algorithm is named only here, because OpenSSL allocates its state anew whenever it is named.
+        guard EVP_EncryptInit_ex2(context, algorithm, nil, nil, nil) == 1 else { throw .libraryFailure("AES-256-GCM") }
     }
 
     deinit { EVP_CIPHER_CTX_free(context) }
@@ -26,7 +27,7 @@ package final class AES256GCM {
     ) throws(CryptoError) {
         try check(key, nonce, UnsafeRawBufferPointer(tag), plaintext, ciphertext)
         var written: Int32 = 0
-        guard EVP_EncryptInit_ex2(context, algorithm, key.octets, nonce.octets, nil) == 1,
+        guard EVP_EncryptInit_ex2(context, nil, key.octets, nonce.octets, nil) == 1,
             feed(authenticated.0), feed(authenticated.1),
             plaintext.isEmpty
                 || EVP_EncryptUpdate(context, ciphertext.octets, &written, plaintext.octets, Int32(plaintext.count))
@@ -47,7 +48,7 @@ package final class AES256GCM {
         try check(key, nonce, tag, ciphertext, plaintext)
         var written: Int32 = 0
         let expected = UnsafeMutableRawPointer(mutating: tag.baseAddress)
-        guard EVP_DecryptInit_ex2(context, algorithm, key.octets, nonce.octets, nil) == 1,
+        guard EVP_DecryptInit_ex2(context, nil, key.octets, nonce.octets, nil) == 1,
             feed(authenticated.0, decrypting: true), feed(authenticated.1, decrypting: true),
             ciphertext.isEmpty
                 || EVP_DecryptUpdate(context, plaintext.octets, &written, ciphertext.octets, Int32(ciphertext.count))

@@ -13,10 +13,18 @@ package enum CounterKDF {
         _ mac: HMACSHA256, key: UnsafeRawBufferPointer, fixedInput: UnsafeRawBufferPointer,
         into output: UnsafeMutableRawBufferPointer
     ) throws(CryptoError) {
+        try mac.start(key: key)
+        try derive(started: mac, fixedInput: fixedInput, into: output)
+    }
+
+    /// As above, under the key with which `mac` has just been started or restarted.
+    static func derive(
+        started mac: HMACSHA256, fixedInput: UnsafeRawBufferPointer, into output: UnsafeMutableRawBufferPointer
+    ) throws(CryptoError) {
         let blocks = (output.count + HMACSHA256.size - 1) / HMACSHA256.size
         guard blocks <= 255 else { throw .libraryFailure("SP 800-108 length") }
         for block in 0..<blocks {
-            if block == 0 { try mac.start(key: key) } else { try mac.restart() }
+            if block > 0 { try mac.restart() }
             let number = UInt32(block + 1).bigEndian
             try withUnsafeBytes(of: number) { (counter) throws(CryptoError) in try mac.update(counter) }
             try mac.update(fixedInput)

@@ -9,10 +9,8 @@ package final class HMACSHA256 {
         let algorithm = try Algorithms.hmac.handle("HMAC")
         guard let context = EVP_MAC_CTX_new(algorithm) else { throw .libraryFailure("EVP_MAC_CTX_new") }
         self.context = context
-        guard claviger_hmac_use_sha256(context) == 1 else {
-            EVP_MAC_CTX_free(context)
-            throw .libraryFailure("HMAC-SHA-256")
-        }
+        // The object is complete by now, so `deinit` frees the context also after this error.
+        guard claviger_hmac_use_sha256(context) == 1 else { throw .libraryFailure("HMAC-SHA-256") }
     }
 
     deinit { EVP_MAC_CTX_free(context) }

@@ -31,10 +31,16 @@ package struct PrincipalPattern: Hashable, Sendable, CustomStringConvertible {
     /// Whether the pattern speaks of this SPIFFE id. Reads both once and allocates nothing: it is asked on every
     /// request.
     package func matches(_ principal: String) -> Bool {
+        var pattern = text
+        var principal = principal
+        return pattern.withUTF8 { pattern in principal.withUTF8 { Self.matches($0, pattern: pattern) } }
+    }
+
+    private static func matches(_ principal: UnsafeBufferPointer<UInt8>, pattern: UnsafeBufferPointer<UInt8>) -> Bool {
         let slash = UInt8(ascii: "/")
-        var bytes = principal.utf8.makeIterator()
+        var bytes = principal.makeIterator()
         var byte = bytes.next()
-        for wanted in text.utf8 {
+        for wanted in pattern {
             if wanted == UInt8(ascii: "*") {
                 guard byte != nil, byte != slash else { return false }
                 while byte != nil, byte != slash { byte = bytes.next() }

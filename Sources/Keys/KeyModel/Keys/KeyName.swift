@@ -23,15 +23,24 @@ package struct KeyName: Hashable, Comparable, Sendable, CustomStringConvertible 
         guard text.utf8.count <= 63 + 1 + 63 + 1 + 128 else {
             throw Refusal(.keyNameTooLong)
         }
-        let slash = UInt8(ascii: "/")
-        let bytes = text.utf8
-        guard let first = bytes.firstIndex(of: slash), let last = bytes.lastIndex(of: slash), first < last,
-            !bytes[bytes.index(after: first)..<last].contains(slash)
-        else { throw Refusal(.malformedKeyName) }
+        var text = text
+        guard let parts = text.withUTF8(Self.parts) else { throw Refusal(.malformedKeyName) }
         try self.init(
-            placement: PlacementName(validating: String(text[..<first])),
-            tenant: TenantName(validating: String(text[bytes.index(after: first)..<last])),
-            validating: String(text[bytes.index(after: last)...]))
+            placement: PlacementName(validating: parts.placement), tenant: TenantName(validating: parts.tenant),
+            validating: parts.key)
+    }
+
+    /// Nil unless there are exactly two slashes.
+    private static func parts(of bytes: UnsafeBufferPointer<UInt8>) -> (placement: String, tenant: String, key: String)?
+    {
+        let slash = UInt8(ascii: "/")
+        guard let first = bytes.firstIndex(of: slash), let last = bytes.lastIndex(of: slash), first < last,
+            !bytes[first + 1..<last].contains(slash)
+        else { return nil }
+        func text(_ range: Range<Int>) -> String {
+            String(decoding: UnsafeBufferPointer(rebasing: bytes[range]), as: UTF8.self)
+        }
+        return (text(0..<first), text(first + 1..<last), text(last + 1..<bytes.count))
     }
 
     /// The caller answers for the form of `key`.

@@ -188,9 +188,10 @@ package final class CryptoHandler: UnaryService {
         case .failure(let error): return fail(job.call, with: error, in: job.context)
         }
         let isRetry = job.results.count == job.items.count
+        var batch = CryptoBatch(service: service, context: job.context, lane: crypto)
         for _ in 0..<count {
             let index = isRetry ? job.retries.removeFirst().index : job.results.count
-            let audited = job.items[index].run(by: service, in: job.context, on: crypto)
+            let audited = job.items[index].run(in: &batch)
             if index == 0 { scheduler.learn(ticket, isAllowed: audited.isAllowed) }
             if isRetry {
                 job.results[index] = state.tick.batch.take(audited)
@@ -237,7 +238,7 @@ private protocol CryptoItem: Sendable {
     associatedtype Reply: ProtobufWritable
 
     func flow(in service: CryptoService, on lane: CryptoLane) -> Flow?
-    func run(by service: CryptoService, in context: RequestContext, on lane: CryptoLane) -> AuditedResult<Reply>
+    func run(in batch: inout CryptoBatch) -> AuditedResult<Reply>
 }
 
 extension Claviger_V1_EncryptRequest: CryptoItem {
@@ -245,11 +246,9 @@ extension Claviger_V1_EncryptRequest: CryptoItem {
 
     fileprivate func flow(in service: CryptoService, on lane: CryptoLane) -> Flow? { Flow(ofKey: key) }
 
-    fileprivate func run(by service: CryptoService, in call: RequestContext, on lane: CryptoLane) -> AuditedResult<
-        Reply
-    > {
+    fileprivate func run(in batch: inout CryptoBatch) -> AuditedResult<Reply> {
         let asked = EncryptRequest(key: key, version: keyVersion, plaintext: Array(plaintext), context: context.pairs)
-        return service.encrypt(asked, in: call, on: lane)
+        return batch.encrypt(asked)
     }
 }
 
@@ -262,13 +261,11 @@ extension Claviger_V1_DecryptRequest: CryptoItem {
             ?? (key.isEmpty ? nil : Flow(ofKey: key))
     }
 
-    fileprivate func run(by service: CryptoService, in call: RequestContext, on lane: CryptoLane) -> AuditedResult<
-        Reply
-    > {
+    fileprivate func run(in batch: inout CryptoBatch) -> AuditedResult<Reply> {
         var asked = DecryptRequest(
             ciphertext: Array(ciphertext), context: context.pairs, allowsCompromised: allowCompromised,
             expectedKey: key, placement: placement)
         asked.isForCache = forCache
-        return service.decrypt(asked, in: call, on: lane)
+        return batch.decrypt(asked)
     }
 }

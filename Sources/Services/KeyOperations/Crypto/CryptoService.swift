@@ -36,50 +36,49 @@ package struct CryptoService: Sendable {
         }
     }
 
-    /// Encrypts on an event loop, from memory and without waiting. The protocol has waited for the consistency token,
-    /// and sends the reply only when the record is durable.
-    package func encrypt(
-        _ request: EncryptRequest, in context: RequestContext, on lane: CryptoLane
-    ) -> AuditedResult<EncryptReply> {
-        var call = core.begin(.encrypt, in: context)
-        let result = Result { () throws(KMSError) in try seal(request, on: lane, call: &call) }
-        core.finish(&call, with: result.failure)
-        return AuditedResult(result, of: call)
-    }
-
-    /// Decrypts on an event loop, under the same conditions.
-    package func decrypt(
-        _ request: DecryptRequest, in context: RequestContext, on lane: CryptoLane
-    ) -> AuditedResult<DecryptReply> {
-        var call = core.begin(.decrypt, in: context)
-        let result = Result { () throws(KMSError) in try open(request, on: lane, call: &call) }
-        core.finish(&call, with: result.failure)
-        return AuditedResult(result, of: call)
-    }
-
     private func seal(_ request: EncryptRequest, on lane: CryptoLane, call: inout Call) throws(KMSError) -> EncryptReply
     {
+        try seal(request.plaintext, under: admit(request, on: lane, call: &call), on: lane, call: &call)
+    }
+
+    /// Makes every check of an encryption that does not depend on the plaintext.
+    func admit(_ request: EncryptRequest, on lane: CryptoLane, call: inout Call) throws(KMSError) -> BoundVersion {
         call.record.bytesIn = UInt64(request.plaintext.count)
         let address = KeyAddress.name(try KeyName(parsing: request.key))
         let admitted = try uses.admitWithoutWaiting(address, context: request.context, on: lane, call: &call)
-        let version = try uses.unwrap(request.version, of: admitted, to: .protect, call: &call)
-        return try seal(request.plaintext, with: version, of: admitted, on: lane, call: &call)
+        return try bind(uses.unwrap(request.version, of: admitted, to: .protect, call: &call), of: admitted)
+    }
+
+    private func bind(_ version: OpenVersion, of admitted: AdmittedKey) throws(KMSError) -> BoundVersion {
+        let associatedData = try mapCryptoErrors { try uses.associatedData(for: admitted, version: version) }
+        return BoundVersion(version, of: admitted, associatedData: associatedData)
     }
 
     func seal(
         _ plaintext: [UInt8], with version: OpenVersion, of admitted: AdmittedKey, on lane: CryptoLane,
         call: inout Call
     ) throws(KMSError) -> EncryptReply {
+        try seal(plaintext, under: bind(version, of: admitted), on: lane, call: &call)
+    }
+
+    func seal(_ plaintext: [UInt8], under bound: BoundVersion, on lane: CryptoLane, call: inout Call) throws(KMSError)
+        -> EncryptReply
+    {
         let ciphertext = try mapCryptoErrors {
-            let bound = try uses.associatedData(for: admitted, version: version)
-            return try lane.cipher.encrypt(plaintext, key: version.secret, associatedData: bound)
+            try lane.cipher.encrypt(plaintext, key: bound.version.secret, associatedData: bound.associatedData)
         }
         call.record.bytesOut = UInt64(ciphertext.count)
-        uses.noteUse(of: version, in: admitted.key, bytes: plaintext.count, call: &call)
-        return EncryptReply(ciphertext: ciphertext, version: version.number.rawValue, keyID: admitted.key.id.bytes)
+        uses.noteUse(of: bound.version, in: bound.admitted.key, bytes: plaintext.count, call: &call)
+        return EncryptReply(
+            ciphertext: ciphertext, version: bound.version.number.rawValue, keyID: bound.associatedData.keyID)
     }
 
     func open(_ request: DecryptRequest, on lane: CryptoLane, call: inout Call) throws(KMSError) -> DecryptReply {
+        try open(request, under: admit(request, on: lane, call: &call), on: lane, call: &call)
+    }
+
+    /// Makes every check of a decryption that needs no more of the ciphertext than its header.
+    func admit(_ request: DecryptRequest, on lane: CryptoLane, call: inout Call) throws(KMSError) -> BoundVersion {
         call.record.bytesIn = UInt64(request.ciphertext.count)
         let (address, number) = try self.address(of: request)
         let admitted = try uses.admitWithoutWaiting(address, context: request.context, on: lane, call: &call)
@@ -90,20 +89,25 @@ package struct CryptoService: Sendable {
         guard number > 0, mayExist else { throw KMSError.ciphertextRejected }
         let version = try uses.unwrap(
             number, of: admitted, to: .process, allowingCompromised: request.allowsCompromised, call: &call)
-        let name = admitted.key.name.description
         guard request.expectedKey.isEmpty || core.isName(request.expectedKey, of: admitted.key, call: &call) else {
             // This key's auditor may have no right to know the other key's name.
             call.record.effect = "the caller expected a ciphertext of another key"
             throw KMSError(reason: .otherKeyExpected, KMSError.ciphertextRejected.message)
         }
+        return try bind(version, of: admitted)
+    }
+
+    func open(_ request: DecryptRequest, under bound: BoundVersion, on lane: CryptoLane, call: inout Call)
+        throws(KMSError) -> DecryptReply
+    {
+        let version = bound.version
         let plaintext = try mapCryptoErrors {
-            let bound = try uses.associatedData(for: admitted, version: version)
-            return try lane.cipher.decrypt(request.ciphertext, key: version.secret, associatedData: bound)
+            try lane.cipher.decrypt(request.ciphertext, key: version.secret, associatedData: bound.associatedData)
         }
         call.record.bytesOut = UInt64(plaintext.count)
-        uses.noteUse(of: version, in: admitted.key, bytes: plaintext.count, call: &call)
-        let cache = request.isForCache ? uses.allowCaching(under: version, of: admitted, call: &call) : .off
-        return DecryptReply(plaintext: plaintext, key: name, version: number, cache: cache)
+        uses.noteUse(of: version, in: bound.admitted.key, bytes: plaintext.count, call: &call)
+        let cache = request.isForCache ? uses.allowCaching(under: version, of: bound.admitted, call: &call) : .off
+        return DecryptReply(plaintext: plaintext, key: bound.keyName, version: version.number.rawValue, cache: cache)
     }
 
     /// The key and the version that a ciphertext names.
