@@ -1,3 +1,4 @@
+import AccessOperations
 import Audit
 import KeyModel
 import KeyOperations
@@ -82,7 +83,7 @@ extension Operations {
                 let request = EncryptRequest(key: name, plaintext: [1], context: [])
                 let failures = (0..<500).map { _ in together.encrypt(request).result.failure?.code }
                 #expect(failures.prefix(3) == [nil, nil, nil])
-                #expect(failures.contains(.rateLimited))
+                #expect(failures.contains(.quotaExceeded))
             }
         }
 
