@@ -1,8 +1,11 @@
 import AccessOperations
 import Audit
+import FederationOperations
 import KeyModel
 import KeyOperations
+import KeyReplication
 import ServiceCore
+import TestSupport
 import Testing
 
 extension Operations {
@@ -75,6 +78,10 @@ extension Operations {
         @Test func `items that share their checks still count for a rate limit`() async throws {
             try await Federation.runWithKey { federation in
                 let node = federation.nodes[0]
+                _ = try await node.directoryController.propose(.raiseFeatureLevel(FeatureLevel.highest))
+                try await eventually("the level is in force") {
+                    federation.holders.allSatisfy { $0.runtime?.view.featureLevel == FeatureLevel.highest }
+                }
                 let token = try await node.limits.setLimit(
                     RateLimit(scope: .key, subject: name, rate: 1, burst: 3), placement: "eu", idempotencyKey: [],
                     in: node.context(Federation.operatorID))

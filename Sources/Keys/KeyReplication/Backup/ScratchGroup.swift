@@ -59,7 +59,7 @@ package final class ScratchGroup {
         case .outcome(let outcome): if let refusal = (outcome as? CommandOutcome)?.refusal { throw refusal }
         }
         let changes = transaction.changes
-        for write in changes.writes where isReadAgain(write.key) {
+        for write in changes.writes where write.value == nil || isReadAgain(write.key) {
             rows.kinds[Int(write.key.first ?? 0)][write.key] = write.value
         }
         replica.didCommit(changes, at: position)
