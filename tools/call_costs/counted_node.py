@@ -6,13 +6,14 @@ from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from pathlib import Path
 
+from call_costs.profile import calls_of
 from local_federation import Federation, RunError, Server
 
 # It is no preferred leader, so its slowness under callgrind causes no election.
 NODE = "eu-north"
 # A call runs on these two threads. The others work by timers, so their share would grow with the slowness of the
 # machine. Each is known by a function of a library, because a packaged program has no symbols of its own.
-_THREADS = {"event-loop": "EVP_MAC_final", "audit": "sqlite3_bind_blob"}
+_THREADS = {"event-loop": "EVP_MAC_final", "audit": "sqlite3_bind_blob64"}
 
 
 class CountedNode:
@@ -63,10 +64,10 @@ class CountedNode:
         texts = [file.read_text(encoding="utf-8", errors="replace") for file in files]
         profiles = {}
         for thread, function in _THREADS.items():
-            callers = [text for text in texts if f"cfn={function}" in text]
-            if len(callers) != 1:
-                raise RunError(f"{len(callers)} threads have called {function}, and not one. Adapt {__file__}.")
-            profiles[thread] = callers[0]
+            # Other threads call it too, but seldom.
+            calls, profiles[thread] = max(((calls_of(function, text), text) for text in texts), default=(0, ""))
+            if calls == 0:
+                raise RunError(f"No thread has called {function}. Name another function in {__file__}.")
         return profiles
 
     def _tell(self, *command: str) -> None:

@@ -1,5 +1,6 @@
 """Reads the totals of a file that callgrind has written with `--compress-strings=no`."""
 
+import re
 from collections.abc import Iterable
 from dataclasses import dataclass
 
@@ -18,6 +19,11 @@ class Cost:
 def cost_per_item(profiles: Iterable[str], *, items: int) -> Cost:
     costs = [_total(profile) for profile in profiles]
     return Cost(sum(cost.instructions for cost in costs) / items, sum(cost.allocations for cost in costs) / items)
+
+
+def calls_of(function: str, profile: str) -> int:
+    counts = re.findall(rf"^cfn={re.escape(function)}\ncalls=(\d+)", profile, re.MULTILINE)
+    return sum(int(count) for count in counts)
 
 
 def _total(profile: str) -> Cost:
