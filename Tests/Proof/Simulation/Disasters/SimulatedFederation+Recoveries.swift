@@ -80,6 +80,7 @@ extension SimulatedFederation {
         start.command = closing(job, at: node, from: last)
         self.claim(claim, for: job, at: node) { term in
             start.term = term
+            if nonVoters.contains(node.replica) { self.events.note(.recoveredFromNonVoter) }
             self.goOnAlone(with: group, start, at: node)
         }
     }

@@ -15,8 +15,7 @@ extension SimulatedFederation {
             checker.require(
                 isFounder || work.everVoters.contains(number), "I78",
                 "group \(group.rawValue): the non-voter \(voter.label) votes")
-            guard work.everNonVoters.contains(number) else { continue }
-            events.note(isFounder ? .recoveredFromNonVoter : .nonVoterPromoted)
+            if !isFounder, work.everNonVoters.contains(number) { events.note(.nonVoterPromoted) }
         }
         guard !plan.hasDisaster else { return }
         for learner in new.learners where old.allVoters.contains(learner) { events.note(.voterDemoted) }
