@@ -10,7 +10,7 @@ struct AuditRows {
     /// No rows yet, and room for about `capacity`.
     init(after head: AuditHead, capacity: Int) {
         self.head = head
-        bytes.reserveCapacity(capacity * 448)
+        bytes.reserveCapacity((capacity + 1) * 448)
         recordEnds.reserveCapacity(capacity)
     }
 

@@ -14,13 +14,17 @@ package enum AuditRecordCodec {
     /// The canonical bytes of a record at its place in the log.
     package static func encode(_ record: AuditRecord, sequence: Int64) -> [UInt8] {
         var bytes: [UInt8] = []
-        bytes.reserveCapacity(384)
+        bytes.reserveCapacity(RecordWriter.usualSize)
         append(record, sequence: sequence, to: &bytes)
         return bytes
     }
 
     /// Appends what `encode` makes.
     package static func append(_ record: AuditRecord, sequence: Int64, to bytes: inout [UInt8]) {
+        RecordWriter.append(to: &bytes) { write(record, sequence: sequence, to: &$0) }
+    }
+
+    private static func write(_ record: AuditRecord, sequence: Int64, to bytes: inout RecordWriter) {
         bytes.append(format)
         bytes.append(bigEndian: sequence)
         bytes.append(bigEndian: record.time)
@@ -134,29 +138,5 @@ extension ByteReader<[UInt8]> {
             let text = String(validating: utf8, as: UTF8.self)
         else { throw Malformed() }
         return text
-    }
-}
-
-extension [UInt8] {
-    /// Length and bytes; what exceeds the limit is cut.
-    fileprivate mutating func append(field: [UInt8]) {
-        let field = field.prefix(AuditRecordCodec.textLimit)
-        append(bigEndian: UInt16(field.count))
-        append(contentsOf: field)
-    }
-
-    /// Length and UTF-8; what exceeds the limit is cut at the edge of a scalar.
-    fileprivate mutating func append(text: String) {
-        var text = text
-        // As one array: of a text's view each byte would be fetched by itself, and a record has fifteen texts.
-        text.withUTF8 { utf8 in
-            var count = Swift.min(utf8.count, AuditRecordCodec.textLimit)
-            // A byte of the form 10xxxxxx continues a scalar.
-            if count < utf8.count {
-                while count > 0, utf8[count] & 0xC0 == 0x80 { count -= 1 }
-            }
-            append(bigEndian: UInt16(count))
-            append(contentsOf: UnsafeBufferPointer(rebasing: utf8.prefix(count)))
-        }
     }
 }

@@ -12,11 +12,18 @@ import Sovereignty
 /// their time. It still has its own record, and counts for rate limits. So that those checks are current, a batch must
 /// not be kept across a wait.
 package struct CryptoBatch {
-    /// A request that has passed its checks, and its call as they have left it.
-    private struct Admission<Request> {
+    /// A request that has passed its checks, and its call as they have left it. It is a class because each item looks
+    /// at it, and copies of a call are costly.
+    private final class Admission<Request> {
         let request: Request
         let call: Call
         let bound: BoundVersion
+
+        init(request: Request, call: Call, bound: BoundVersion) {
+            self.request = request
+            self.call = call
+            self.bound = bound
+        }
     }
 
     private let service: CryptoService
@@ -32,13 +39,13 @@ package struct CryptoBatch {
     }
 
     package mutating func encrypt(_ request: EncryptRequest) -> AuditedResult<EncryptReply> {
-        let shared = lastEncryption.flatMap { request.hasSameChecks(as: $0.request) ? $0.bound : nil }
-        var call = (shared == nil ? nil : lastEncryption?.call) ?? service.core.begin(.encrypt, in: context)
+        let shared = lastEncryption.flatMap { request.hasSameChecks(as: $0.request) ? $0 : nil }
+        var call = if let shared { shared.call } else { service.core.begin(.encrypt, in: context) }
         let result = Result { () throws(KMSError) -> EncryptReply in
             let bound: BoundVersion
             if let shared {
-                try repeatUse(of: shared, bytes: request.plaintext.count, call: &call)
-                bound = shared
+                try repeatUse(of: shared.bound, bytes: request.plaintext.count, call: &call)
+                bound = shared.bound
             } else {
                 bound = try service.admit(request, on: lane, call: &call)
                 lastEncryption = Admission(request: request, call: call, bound: bound)
@@ -50,13 +57,13 @@ package struct CryptoBatch {
     }
 
     package mutating func decrypt(_ request: DecryptRequest) -> AuditedResult<DecryptReply> {
-        let shared = lastDecryption.flatMap { request.hasSameChecks(as: $0.request, under: $0.bound) ? $0.bound : nil }
-        var call = (shared == nil ? nil : lastDecryption?.call) ?? service.core.begin(.decrypt, in: context)
+        let shared = lastDecryption.flatMap { request.hasSameChecks(as: $0.request, under: $0.bound) ? $0 : nil }
+        var call = if let shared { shared.call } else { service.core.begin(.decrypt, in: context) }
         let result = Result { () throws(KMSError) -> DecryptReply in
             let bound: BoundVersion
             if let shared {
-                try repeatUse(of: shared, bytes: request.ciphertext.count, call: &call)
-                bound = shared
+                try repeatUse(of: shared.bound, bytes: request.ciphertext.count, call: &call)
+                bound = shared.bound
             } else {
                 bound = try service.admit(request, on: lane, call: &call)
                 lastDecryption = Admission(request: request, call: call, bound: bound)

@@ -47,9 +47,18 @@ struct CryptoCommand: AsyncParsableCommand {
     @Option(help: "The node; the placement's leader if absent.")
     var node: String?
 
+    @Option(
+        help: ArgumentHelp(
+            "Starts a second federation with this clavigerd, such as an earlier release's, and measures both in turn.",
+            valueName: "path"))
+    var againstDaemon: String?
+
     func validate() throws {
         guard (1...1000).contains(batch), (1...4096).contains(size) else {
             throw ValidationError("--batch is from 1 to 1000, --size from 1 to 4096")
+        }
+        if againstDaemon != nil, api == .aws || !federation.isOwn || node != nil {
+            throw ValidationError("--against-daemon excludes --protocol aws, --dir, --endpoint and --node")
         }
         guard api == .aws else { return }
         guard federation.isOwn else {
@@ -67,6 +76,7 @@ struct CryptoCommand: AsyncParsableCommand {
         let measurements: [Measurement]
         let ratios: [Comparison.Ratios]?
         let ratiosOverGRPC: [Comparison.Ratios]?
+        let ratiosOverOtherDaemon: [Comparison.Ratios]?
     }
 
     func run() async throws {
@@ -82,7 +92,10 @@ struct CryptoCommand: AsyncParsableCommand {
         let asked = try await bench.node(name)
         let grpc = bench.generator(for: asked)
         let aws = api == .aws ? try await AWSWorkloads(bench, at: asked, size: size) : nil
+        var other: OtherDaemon?
+        if let againstDaemon { other = try await OtherDaemon(againstDaemon, beside: federation, size: size, batch: batch) }
         var measurements: [Measurement] = []
+        var overOther: [Comparison] = []
         var comparisons: [Comparison] = []
         var overGRPC: [Comparison] = []
         for (workload, plan) in try await loads(on: bench) {
@@ -95,24 +108,34 @@ struct CryptoCommand: AsyncParsableCommand {
                 measurements += comparison.measurements
                 overGRPC.append(comparison)
             }
-            if let cluster, let other = transit.first(where: { $0.name == workload.name }) {
-                let comparison = try await Comparison(ours: ours, theirs: { try await cluster.measure(other, plan) })
+            if let other {
+                let comparison = try await Comparison(
+                    ours: ours, theirs: { try await other.measure(workload.name, plan) })
+                measurements += comparison.measurements
+                overOther.append(comparison)
+            }
+            if let cluster, let same = transit.first(where: { $0.name == workload.name }) {
+                let comparison = try await Comparison(ours: ours, theirs: { try await cluster.measure(same, plan) })
                 measurements += comparison.measurements
                 comparisons.append(comparison)
-            } else if api == .grpc {
+            } else if api == .grpc, other == nil {
                 measurements.append(try await ours())
             }
         }
+        await other?.federation.client.close()
         await bench.close()
         let results = Results(
             node: name, plaintextBytes: size, openbaoVersion: cluster?.version, measurements: measurements,
             ratios: cluster == nil ? nil : comparisons.map(Comparison.Ratios.init),
-            ratiosOverGRPC: api == .aws ? overGRPC.map(Comparison.Ratios.init) : nil)
+            ratiosOverGRPC: api == .aws ? overGRPC.map(Comparison.Ratios.init) : nil,
+            ratiosOverOtherDaemon: other == nil ? nil : overOther.map(Comparison.Ratios.init))
         let report = Report("crypto", started: started, machine: machine, results)
         try report.emit(federation.output, titles: Measurement.titles, rows: measurements.map(\.row))
         try report.append(federation.output, titles: Comparison.titles(over: "gRPC"), rows: overGRPC.map(\.row))
         try report.append(federation.output, titles: Comparison.titles(over: "OpenBao"), rows: comparisons.map(\.row))
-        if cluster != nil || api == .aws { for measurement in measurements { try measurement.check() } }
+        try report.append(federation.output, titles: Comparison.titles(over: "the other"), rows: overOther.map(\.row))
+        guard cluster != nil || other != nil || api == .aws else { return }
+        for measurement in measurements { try measurement.check() }
     }
 
     private func loads(on bench: BenchFederation) async throws -> [(CannedWorkload, LoadPlan)] {

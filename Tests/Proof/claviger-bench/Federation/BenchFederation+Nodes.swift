@@ -51,9 +51,8 @@ extension BenchFederation {
     }
 
     /// A generator of load for one node.
-    func generator(for node: BenchNode) -> LoadGenerator {
-        LoadGenerator(
-            subject: "claviger", target: .unary(node.target), server: node.pid.map { [$0] } ?? [], servers: pids)
+    func generator(for node: BenchNode, subject: String = "claviger") -> LoadGenerator {
+        LoadGenerator(subject: subject, target: .unary(node.target), server: node.pid.map { [$0] } ?? [], servers: pids)
     }
 }
 
