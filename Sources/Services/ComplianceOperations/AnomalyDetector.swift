@@ -125,16 +125,19 @@ package final class AnomalyDetector: Sendable {
     private func watch<Value: Sendable>(_ runtime: PlacementRuntime, _ body: (inout Watch, Int64) -> Value) -> Value {
         let view = runtime.view
         let own = core.cluster.replica.rawValue
-        let isHolderAway = view.holders.contains {
-            $0.replica != own && !core.cluster.network.isConnected(to: ReplicaID($0.replica))
+        let away = view.holders.map(\.replica).filter {
+            $0 != own && !core.cluster.network.isConnected(to: ReplicaID($0))
         }
+        let nonVoters = away.isEmpty ? [] : view.placement?.nonVotingReplicas ?? []
+        let isVoterAway = away.contains { !nonVoters.contains($0) }
         return watches.withLock { watches in
             let now = Self.now
             let term = runtime.status.term
             var watch =
                 watches.removeValue(forKey: runtime.name).flatMap { $0.group == runtime.group ? $0 : nil }
                 ?? Watch(group: runtime.group, term: term, scorer: AnomalyScorer(timing))
-            if isHolderAway || watch.term != term { watch.scorer.noteFailover(at: now) }
+            if isVoterAway || watch.term != term { watch.scorer.noteFailover(at: now) }
+            watch.scorer.noteAbsent(nonVoters: away.filter(nonVoters.contains), at: now)
             watch.term = term
             defer { watches[runtime.name] = watch }
             return body(&watch, now)

@@ -24,7 +24,7 @@ def test_secrets_keep_their_placement_and_a_stale_node_counts_as_sealed(start_fe
     without_bank = tmp_path / "without-bank.yaml"
     without_bank.write_text("".join(line for line in running if not line.startswith("  bank:")))
     plan = site.claviger(f"topology plan {without_bank}", check=False)
-    assert "it has secrets, which would be lost" in plan.text + plan.stderr
+    assert "it has secrets or leases, which would be lost" in plan.text + plan.stderr
 
     anybody = vault.with_token(None)
     site.federation.kill("eu-central", "eu-north")

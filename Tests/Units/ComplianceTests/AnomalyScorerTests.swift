@@ -107,6 +107,18 @@ struct AnomalyScorerTests {
         #expect(raised == [])
     }
 
+    @Test mutating func `a non-voter excuses any rate when it leaves, and not while it stays away`() {
+        play(Self.day, 100)
+        scorer.noteAbsent(nonVoters: [4], at: now)
+        var leaving = self
+        leaving.play(5, 100_000)
+        #expect(leaving.raised == [])
+        play(10, 100)
+        scorer.noteAbsent(nonVoters: [4], at: now)
+        play(5, 100_000)
+        #expect(raised.contains(.rate))
+    }
+
     @Test mutating func `many names push no flagged principal out of a bounded table`() {
         scorer = AnomalyScorer(capacity: 16)
         play(Self.day, 1000)

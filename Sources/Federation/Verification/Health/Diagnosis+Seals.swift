@@ -26,7 +26,7 @@ extension Diagnosis {
             let isOneKey = Set(dependent.flatMap(\.seals).map(\.keyDigest)).count == 1
             add(
                 .warning, .seal, group.name,
-                "a majority of the holders (\(dependent.map(\.name).joined(separator: ", "))) can start only with "
+                "a majority of the voters (\(dependent.map(\.name).joined(separator: ", "))) can start only with "
                     + "\(isOneKey ? "one key of " : "")\(service)",
                 advice: "give these nodes seals in different places, or each a second seal, with 'claviger seal add'",
                 placement: group.name)

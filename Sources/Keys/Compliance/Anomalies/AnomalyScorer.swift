@@ -55,6 +55,7 @@ package struct AnomalyScorer: Sendable {
     private let capacity: Int
     private var profiles: [String: Profile] = [:]
     private var failoverUntil = Int64.min
+    private var absentNonVoters: [UInt64] = []
 
     /// `capacity` is the number of principals that are remembered.
     package init(_ timing: Timing = Timing(), capacity: Int = 4096) {
@@ -69,6 +70,12 @@ package struct AnomalyScorer: Sendable {
 
     /// Says that another holder may be away, so that its callers come here.
     package mutating func noteFailover(at now: Int64) { failoverUntil = now + 5 * timing.window }
+
+    /// Says which non-voters are away. Nothing forces operators to bring one back, so only a change is a failover.
+    package mutating func noteAbsent(nonVoters: [UInt64], at now: Int64) {
+        if nonVoters != absentNonVoters { noteFailover(at: now) }
+        absentNonVoters = nonVoters
+    }
 
     /// Takes in that a usage row names the principal, in this node's region or in another one.
     package mutating func noteServed(_ principal: String, here: Bool, at now: Int64) {

@@ -167,7 +167,7 @@ enum KeyLifecycleCommands {
 
         @OptionGroup var federation: FederationOptions
 
-        @Argument(help: "A key, or placement/tenant for the default of that tenant's AES keys.")
+        @Argument(help: "A key, or placement/tenant for the default of that tenant's aes-256 keys.")
         var name: String
 
         @Option(

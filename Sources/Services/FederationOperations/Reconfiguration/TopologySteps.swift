@@ -262,7 +262,7 @@ package struct TopologySteps: Sendable {
             let difference = "placements.\(placement): missing in the file"
             guard !report.hasKeys else { return refuse(difference, because: "it has keys, which would be lost") }
             guard !report.hasResources else {
-                return refuse(difference, because: "it has secrets, which would be lost")
+                return refuse(difference, because: "it has secrets or leases, which would be lost")
             }
             guard !report.hasApprovers else {
                 let error = KMSError(Refusal(.placementHasApprovers, .placement(placement)))

@@ -93,7 +93,9 @@ struct CryptoCommand: AsyncParsableCommand {
         let grpc = bench.generator(for: asked)
         let aws = api == .aws ? try await AWSWorkloads(bench, at: asked, size: size) : nil
         var other: OtherDaemon?
-        if let againstDaemon { other = try await OtherDaemon(againstDaemon, beside: federation, size: size, batch: batch) }
+        if let againstDaemon {
+            other = try await OtherDaemon(againstDaemon, beside: federation, size: size, batch: batch)
+        }
         var measurements: [Measurement] = []
         var overOther: [Comparison] = []
         var comparisons: [Comparison] = []

@@ -108,7 +108,9 @@ enum WriteValue {
     /// Printable, different for each number, `size` bytes.
     static func text(_ number: UInt64, size: Int) -> String {
         let head = String(number, radix: 16) + "-"
-        return String((head + String(repeating: "v", count: size)).prefix(size))
+        // As bytes, because counting characters would take a noticeable share of the cores that the servers use.
+        let bytes = Array(head.utf8) + repeatElement(UInt8(ascii: "v"), count: size)
+        return String(decoding: bytes.prefix(size), as: UTF8.self)
     }
 
     /// 16 bytes, used once.
