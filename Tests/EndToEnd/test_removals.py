@@ -88,3 +88,36 @@ def test_a_node_makes_no_removal_that_the_caller_has_not_allowed(federation):
 
     assert "would remove placement eu" in apply_without_removals(federation, str(outdated))
     assert placements(federation) == {"eu"}
+
+
+def test_an_apply_that_waits_does_not_undo_the_change_of_another_operator(federation):
+    present = (federation.folder / "topology.yaml").read_text(encoding="utf-8")
+    with_a = present + "  a: {jurisdictions: [EU]}\n"
+    first = federation.folder / "first.yaml"
+    first.write_text(with_a, encoding="utf-8")
+    federation.claviger("topology", "apply", str(first))
+    # The first operator removes the placement again, so her command waits for her consent.
+    first.write_text(present, encoding="utf-8")
+    second = federation.folder / "second.yaml"
+    second.write_text(with_a.replace("maxStaleness: 60s", "maxStaleness: 50s"), encoding="utf-8")
+    keyboard, terminal = pty.openpty()
+    with subprocess.Popen(
+        ["claviger", "topology", "apply", str(first)],
+        cwd=federation.folder,
+        env=federation.programs.environment(),
+        stdin=terminal,
+        stderr=subprocess.PIPE,
+        text=True,
+    ) as waiting:
+        try:
+            assert "cannot be undone" in waiting.stderr.readline()
+            federation.claviger("topology", "apply", str(second))
+        finally:
+            os.write(keyboard, b"y\n")
+        complaint = waiting.communicate(timeout=2 * PATIENCE_SECONDS)[1]
+    os.close(keyboard)
+    os.close(terminal)
+
+    assert waiting.returncode == 1
+    assert "the topology would undo that: ~ placements.eu.maxStaleness: 50s -> " in complaint
+    assert federation.json("topology", "plan", str(second))["diff"] == []

@@ -65,6 +65,48 @@ struct TopologyStepsTests {
         return try steps(from: try directory(level: level), to: parts.joined(separator: new))
     }
 
+    /// Plans `text` within the scope of the plan before it.
+    private func confined(_ state: DirectoryState, to text: String, after former: TopologySteps?) throws
+        -> TopologySteps
+    {
+        var plan = try steps(from: state, to: text)
+        try plan.confine(to: former?.scope)
+        return plan
+    }
+
+    @Test func `a change does not undo what another operator has changed since its plan`() throws {
+        let text = Self.text.replacingOccurrences(of: "60s", with: "30s")
+        var state = try directory()
+        let plan = try confined(state, to: text, after: nil)
+        state.cluster?.operators = ["spiffe://d/operator/bob"]
+        let error = #expect(throws: KMSError.self) { try confined(state, to: text, after: plan) }
+        #expect(error?.message.contains("would undo that: ~ operators: [spiffe://d/operator/bob] -> ") == true)
+    }
+
+    @Test func `a change makes no difference twice`() throws {
+        let text = Self.text.replacingOccurrences(of: "60s", with: "30s")
+        let before = try directory()
+        var after = before
+        after.placements[0].maxStaleness = 30_000
+        let first = try confined(before, to: text, after: confined(before, to: text, after: nil))
+        let second = try confined(after, to: text, after: first)
+        #expect(first.lines.count == 1 && second.lines.isEmpty)
+        #expect(throws: KMSError.self) { try confined(before, to: text, after: second) }
+    }
+
+    @Test func `a node that a change adds may join with other endpoints, but no other node may differ`() throws {
+        let whole = try directory()
+        var state = whole
+        state.nodes.removeLast()
+        let plan = try confined(state, to: Self.text, after: nil)
+        let joined = try confined(whole, to: Self.text, after: plan)
+        state = whole
+        state.nodes[2].apiEndpoint = "127.0.0.1:9"
+        #expect(try confined(state, to: Self.text, after: joined).lines.count == 1)
+        state.nodes[1].apiEndpoint = "127.0.0.1:8"
+        #expect(throws: KMSError.self) { try confined(state, to: Self.text, after: joined) }
+    }
+
     private func steps(from state: DirectoryState, to text: String, for caller: TopologySteps.Caller = ann) throws
         -> TopologySteps
     {

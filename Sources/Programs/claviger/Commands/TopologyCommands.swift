@@ -24,7 +24,7 @@ struct TopologyCommand: ParsableCommand {
         func run() async throws {
             let file = try topology.read()
             try await topology.federation.reconfigure { client in
-                let plan = try await file.plan(client)
+                let plan = try await file.plan(client).change
                 try plan.show(on: topology.federation.output)
                 if refuseRemovals { try plan.refuseRemovals() }
             }
@@ -43,13 +43,17 @@ struct TopologyCommand: ParsableCommand {
         func run() async throws {
             let file = try topology.read()
             try await topology.federation.reconfigure { client in
-                let plan = try await file.plan(client, abandoning: change.abandon)
+                let (plan, plannedScope) = try await file.plan(client, abandoning: change.abandon)
+                var scope = plannedScope
                 let founded = try await client.describeFederation().placements.filter { $0.group != 0 }.map(\.name)
                 var limit: [String]?
                 try await plan.carryOut(within: change.wait, on: topology.federation.output) {
                     limit = try consent.limit(for: plan)
                 } call: {
-                    try await client.advance(to: file.text, abandoning: change.abandon, within: limit)
+                    let answer = try await client.advance(
+                        to: file.text, abandoning: change.abandon, within: limit, scope: scope)
+                    if answer.hasScope { scope = answer.scope }
+                    return answer
                 } finally: {
                     try await awaitPlacements(
                         file.topology.placements.map(\.name).filter { !founded.contains($0) }, client)
@@ -95,10 +99,12 @@ private struct TopologyFile {
     let text: String
     let topology: FederationTopology
 
-    /// Asks what the file would change.
-    func plan(_ client: FailoverClient, abandoning: [String] = []) async throws -> FederationChange {
+    /// Asks what the file would change. Nodes of 0.2 give no scope.
+    func plan(_ client: FailoverClient, abandoning: [String] = []) async throws
+        -> (change: FederationChange, scope: Claviger_V1_TopologyScope?)
+    {
         let plan = try await client.applyTopology(text, dryRun: true, repeats: true, abandoning: abandoning)
         let policies = try await InitialPolicies(client: client, topology: topology).plan()
-        return FederationChange(plan, file: path, policies: policies)
+        return (FederationChange(plan, file: path, policies: policies), plan.hasScope ? plan.scope : nil)
     }
 }

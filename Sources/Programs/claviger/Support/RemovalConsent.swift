@@ -28,13 +28,16 @@ struct RemovalConsent: ParsableArguments {
 }
 
 extension FailoverClient {
-    /// Takes the next steps towards a topology, unless it would make a removal that is not among `limit`.
-    func advance(to topology: String, abandoning: [String] = [], within limit: [String]?) async throws
-        -> FederationChange.Answer
-    {
-        guard let limit else {
-            return try await applyTopology(topology, dryRun: false, repeats: true, abandoning: abandoning)
-        }
+    /// Takes the next steps towards a topology, unless it would make a removal that is not among `limit`, or act
+    /// outside of `scope`.
+    func advance(
+        to topology: String, abandoning: [String] = [], within limit: [String]?, scope: Claviger_V1_TopologyScope? = nil
+    ) async throws -> FederationChange.Answer {
+        if let limit { try await checkRemovals(of: topology, abandoning: abandoning, among: limit) }
+        return try await applyTopology(topology, abandoning: abandoning, allowingRemovals: limit, scope: scope)
+    }
+
+    private func checkRemovals(of topology: String, abandoning: [String], among limit: [String]) async throws {
         // The federation may have changed since the plan, and an older node takes no notice of the limit.
         let plan = FederationChange(
             try await applyTopology(topology, dryRun: true, repeats: true, abandoning: abandoning))
@@ -44,6 +47,5 @@ extension FailoverClient {
                 "stopped: the federation has changed in the meantime, so the topology would now "
                     + "\(further.joined(separator: ", ")); review it with `claviger topology plan`")
         }
-        return try await applyTopology(topology, abandoning: abandoning, allowingRemovals: limit)
     }
 }

@@ -371,6 +371,32 @@ package nonisolated struct Claviger_V1_ApplyTopologyRequest: Sendable {
   /// As ApplyTopologyResponse.removals has them.
   package var allowedRemovals: [String] = []
 
+  /// From the last response to the same topology. Nothing is changed if somebody else has since made a difference that
+  /// the topology would undo. Versions 0.1 and 0.2 ignore it.
+  package var scope: Claviger_V1_TopologyScope {
+    get {_scope ?? Claviger_V1_TopologyScope()}
+    set {_scope = newValue}
+  }
+  /// Returns true if `scope` has been explicitly set.
+  package var hasScope: Bool {self._scope != nil}
+  /// Clears the value of `scope`. Subsequent reads from it will return its default value.
+  package mutating func clearScope() {self._scope = nil}
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _scope: Claviger_V1_TopologyScope? = nil
+}
+
+/// The differences that a request may act on. Callers pass it on unread.
+package nonisolated struct Claviger_V1_TopologyScope: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var prefixes: [String] = []
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -428,9 +454,21 @@ package nonisolated struct Claviger_V1_ApplyTopologyResponse: Sendable {
   /// What of the difference cannot be undone: "remove node NAME", "abandon node NAME", "remove placement NAME".
   package var removals: [String] = []
 
+  /// For the next ApplyTopologyRequest of this change.
+  package var scope: Claviger_V1_TopologyScope {
+    get {_scope ?? Claviger_V1_TopologyScope()}
+    set {_scope = newValue}
+  }
+  /// Returns true if `scope` has been explicitly set.
+  package var hasScope: Bool {self._scope != nil}
+  /// Clears the value of `scope`. Subsequent reads from it will return its default value.
+  package mutating func clearScope() {self._scope = nil}
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
+
+  fileprivate var _scope: Claviger_V1_TopologyScope? = nil
 }
 
 package nonisolated struct Claviger_V1_InventoryRequest: Sendable {
@@ -1334,7 +1372,7 @@ nonisolated extension Claviger_V1_DescribeFederationResponse: SwiftProtobuf.Mess
 
 nonisolated extension Claviger_V1_ApplyTopologyRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".ApplyTopologyRequest"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}topology\0\u{3}dry_run\0\u{3}idempotency_key\0\u{3}consistency_token\0\u{1}repeats\0\u{1}abandon\0\u{3}limits_removals\0\u{3}allowed_removals\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}topology\0\u{3}dry_run\0\u{3}idempotency_key\0\u{3}consistency_token\0\u{1}repeats\0\u{1}abandon\0\u{3}limits_removals\0\u{3}allowed_removals\0\u{1}scope\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1350,12 +1388,17 @@ nonisolated extension Claviger_V1_ApplyTopologyRequest: SwiftProtobuf.Message, S
       case 6: try { try decoder.decodeRepeatedStringField(value: &self.abandon) }()
       case 7: try { try decoder.decodeSingularBoolField(value: &self.limitsRemovals) }()
       case 8: try { try decoder.decodeRepeatedStringField(value: &self.allowedRemovals) }()
+      case 9: try { try decoder.decodeSingularMessageField(value: &self._scope) }()
       default: break
       }
     }
   }
 
   package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
     if !self.topology.isEmpty {
       try visitor.visitSingularStringField(value: self.topology, fieldNumber: 1)
     }
@@ -1380,6 +1423,9 @@ nonisolated extension Claviger_V1_ApplyTopologyRequest: SwiftProtobuf.Message, S
     if !self.allowedRemovals.isEmpty {
       try visitor.visitRepeatedStringField(value: self.allowedRemovals, fieldNumber: 8)
     }
+    try { if let v = self._scope {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 9)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1392,6 +1438,37 @@ nonisolated extension Claviger_V1_ApplyTopologyRequest: SwiftProtobuf.Message, S
     if lhs.abandon != rhs.abandon {return false}
     if lhs.limitsRemovals != rhs.limitsRemovals {return false}
     if lhs.allowedRemovals != rhs.allowedRemovals {return false}
+    if lhs._scope != rhs._scope {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Claviger_V1_TopologyScope: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".TopologyScope"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}prefixes\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeRepeatedStringField(value: &self.prefixes) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.prefixes.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.prefixes, fieldNumber: 1)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Claviger_V1_TopologyScope, rhs: Claviger_V1_TopologyScope) -> Bool {
+    if lhs.prefixes != rhs.prefixes {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -1479,7 +1556,7 @@ nonisolated extension Claviger_V1_TopologyStep: SwiftProtobuf.Message, SwiftProt
 
 nonisolated extension Claviger_V1_ApplyTopologyResponse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".ApplyTopologyResponse"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}diff\0\u{3}consistency_token\0\u{1}obstacles\0\u{1}steps\0\u{1}removals\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}diff\0\u{3}consistency_token\0\u{1}obstacles\0\u{1}steps\0\u{1}removals\0\u{1}scope\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1492,12 +1569,17 @@ nonisolated extension Claviger_V1_ApplyTopologyResponse: SwiftProtobuf.Message, 
       case 3: try { try decoder.decodeRepeatedStringField(value: &self.obstacles) }()
       case 4: try { try decoder.decodeRepeatedMessageField(value: &self.steps) }()
       case 5: try { try decoder.decodeRepeatedStringField(value: &self.removals) }()
+      case 6: try { try decoder.decodeSingularMessageField(value: &self._scope) }()
       default: break
       }
     }
   }
 
   package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
     if !self.diff.isEmpty {
       try visitor.visitRepeatedStringField(value: self.diff, fieldNumber: 1)
     }
@@ -1513,6 +1595,9 @@ nonisolated extension Claviger_V1_ApplyTopologyResponse: SwiftProtobuf.Message, 
     if !self.removals.isEmpty {
       try visitor.visitRepeatedStringField(value: self.removals, fieldNumber: 5)
     }
+    try { if let v = self._scope {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 6)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1522,6 +1607,7 @@ nonisolated extension Claviger_V1_ApplyTopologyResponse: SwiftProtobuf.Message, 
     if lhs.obstacles != rhs.obstacles {return false}
     if lhs.steps != rhs.steps {return false}
     if lhs.removals != rhs.removals {return false}
+    if lhs._scope != rhs._scope {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -183,6 +183,7 @@ package struct FederationHandler: NativeHandler {
             topology: request.topology, isRehearsal: request.dryRun, repeats: request.repeats,
             abandoning: request.abandon, wording: CommandLineAdvice.planWording,
             allowedRemovals: request.limitsRemovals ? request.allowedRemovals : nil,
+            scope: request.hasScope ? TopologyScope(prefixes: request.scope.prefixes) : nil,
             in: call.context(token: request.consistencyToken),
             policyProblem: { text in
                 do throws(KMSError) {
@@ -273,6 +274,7 @@ extension TopologySteps {
         message.diff = lines
         message.obstacles = obstacles
         message.removals = removals
+        if let scope { message.scope.prefixes = scope.prefixes }
         message.steps = steps.map { step in
             var row = Claviger_V1_TopologyStep()
             row.text = step.text

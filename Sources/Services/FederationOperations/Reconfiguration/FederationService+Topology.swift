@@ -9,11 +9,12 @@ import Topology
 /// Changes of the federation. Each returns the steps that are left; all of them for a rehearsal.
 extension FederationService {
     /// Brings the federation as near to a topology as it can be without waiting. `policyProblem` says what is wrong
-    /// with the text of a policy. With `allowedRemovals`, nothing is changed if another removal is needed.
+    /// with the text of a policy. With `allowedRemovals`, nothing is changed if another removal is needed. With `scope`,
+    /// nothing is changed if there is a difference outside of it.
     package func apply(
         topology text: String, isRehearsal: Bool, repeats: Bool = false, abandoning: [String] = [],
-        wording: TopologySteps.Wording = .plain, allowedRemovals: [String]? = nil, in context: RequestContext,
-        policyProblem: @escaping @Sendable (String) -> String? = { _ in nil }
+        wording: TopologySteps.Wording = .plain, allowedRemovals: [String]? = nil, scope: TopologyScope? = nil,
+        in context: RequestContext, policyProblem: @escaping @Sendable (String) -> String? = { _ in nil }
     ) async throws(KMSError) -> TopologySteps {
         try await core.serve(.applyTopology, in: context) { call in
 
@@ -28,13 +29,14 @@ extension FederationService {
             if !isRehearsal { await self.beginWithCommonLevel(in: context) }
             let caller = TopologySteps.Caller(
                 principal: context.principal, repeats: repeats, abandoned: abandoning, wording: wording)
-            let plan = try await self.plan { seen in
+            var plan = try await self.plan { seen in
                 var seen = seen
                 seen.awaitsFirstLevel = isRehearsal && seen.state.groups.isEmpty
                 return try TopologySteps(from: seen, to: topology, for: caller, policyProblem: policyProblem)
             }
             call.record.effect = isRehearsal ? "rehearsal" : "\(plan.lines.count) changes"
             if let allowedRemovals { try plan.checkRemovals(among: allowedRemovals) }
+            try plan.confine(to: scope)
             guard !isRehearsal else { return plan }
             if !plan.lines.isEmpty {
                 call.record.notes = [
