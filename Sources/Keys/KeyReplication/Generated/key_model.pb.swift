@@ -3039,6 +3039,11 @@ package nonisolated struct ProtoRestoreStepRow: @unchecked Sendable {
     set {_uniqueStorage()._resources = newValue}
   }
 
+  package var lost: [ProtoWipeRow] {
+    get {_storage._lost}
+    set {_uniqueStorage()._lost = newValue}
+  }
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -8738,7 +8743,7 @@ nonisolated extension ProtoRepeatedChangeRow: SwiftProtobuf.Message, SwiftProtob
 
 nonisolated extension ProtoRestoreStepRow: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".RestoreStepRow"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}kind\0\u{1}attempt\0\u{1}origin\0\u{1}generation\0\u{1}items\0\u{1}redoes\0\u{1}holds\0\u{1}changes\0\u{1}replacement\0\u{1}partial\0\u{1}key\0\u{1}grants\0\u{1}backup\0\u{1}resources\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}kind\0\u{1}attempt\0\u{1}origin\0\u{1}generation\0\u{1}items\0\u{1}redoes\0\u{1}holds\0\u{1}changes\0\u{1}replacement\0\u{1}partial\0\u{1}key\0\u{1}grants\0\u{1}backup\0\u{1}resources\0\u{1}lost\0")
 
   fileprivate class _StorageClass {
     var _kind: UInt32 = 0
@@ -8755,6 +8760,7 @@ nonisolated extension ProtoRestoreStepRow: SwiftProtobuf.Message, SwiftProtobuf.
     var _grants: [ProtoGrantRow] = []
     var _backup: String = String()
     var _resources: [ProtoResourceChangeRow] = []
+    var _lost: [ProtoWipeRow] = []
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -8779,6 +8785,7 @@ nonisolated extension ProtoRestoreStepRow: SwiftProtobuf.Message, SwiftProtobuf.
       _grants = source._grants
       _backup = source._backup
       _resources = source._resources
+      _lost = source._lost
     }
   }
 
@@ -8811,6 +8818,7 @@ nonisolated extension ProtoRestoreStepRow: SwiftProtobuf.Message, SwiftProtobuf.
         case 12: try { try decoder.decodeRepeatedMessageField(value: &_storage._grants) }()
         case 13: try { try decoder.decodeSingularStringField(value: &_storage._backup) }()
         case 14: try { try decoder.decodeRepeatedMessageField(value: &_storage._resources) }()
+        case 15: try { try decoder.decodeRepeatedMessageField(value: &_storage._lost) }()
         default: break
         }
       }
@@ -8865,6 +8873,9 @@ nonisolated extension ProtoRestoreStepRow: SwiftProtobuf.Message, SwiftProtobuf.
       if !_storage._resources.isEmpty {
         try visitor.visitRepeatedMessageField(value: _storage._resources, fieldNumber: 14)
       }
+      if !_storage._lost.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._lost, fieldNumber: 15)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -8888,6 +8899,7 @@ nonisolated extension ProtoRestoreStepRow: SwiftProtobuf.Message, SwiftProtobuf.
         if _storage._grants != rhs_storage._grants {return false}
         if _storage._backup != rhs_storage._backup {return false}
         if _storage._resources != rhs_storage._resources {return false}
+        if _storage._lost != rhs_storage._lost {return false}
         return true
       }
       if !storagesAreEqual {return false}

@@ -245,6 +245,10 @@ package nonisolated struct Claviger_V1_Placement: Sendable {
   /// All nodes that are assigned to hold it without a vote, whether they can serve or not.
   package var nonVoters: [String] = []
 
+  /// Nodes in neither list that may have a replica and audit records while the holders change: those that are to get a
+  /// vote, and non-voters that are leaving.
+  package var changing: [String] = []
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -1078,7 +1082,7 @@ nonisolated extension Claviger_V1_Node: SwiftProtobuf.Message, SwiftProtobuf._Me
 
 nonisolated extension Claviger_V1_Placement: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".Placement"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}jurisdictions\0\u{1}holders\0\u{1}leader\0\u{3}preferred_region\0\u{1}replicas\0\u{1}group\0\u{3}maximum_staleness_milliseconds\0\u{1}wiping\0\u{1}wiped\0\u{1}abandoned\0\u{1}survive\0\u{3}serve_plaintext_at\0\u{3}non_voters\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}jurisdictions\0\u{1}holders\0\u{1}leader\0\u{3}preferred_region\0\u{1}replicas\0\u{1}group\0\u{3}maximum_staleness_milliseconds\0\u{1}wiping\0\u{1}wiped\0\u{1}abandoned\0\u{1}survive\0\u{3}serve_plaintext_at\0\u{3}non_voters\0\u{1}changing\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1100,6 +1104,7 @@ nonisolated extension Claviger_V1_Placement: SwiftProtobuf.Message, SwiftProtobu
       case 12: try { try decoder.decodeSingularStringField(value: &self.survive) }()
       case 13: try { try decoder.decodeRepeatedStringField(value: &self.servePlaintextAt) }()
       case 14: try { try decoder.decodeRepeatedStringField(value: &self.nonVoters) }()
+      case 15: try { try decoder.decodeRepeatedStringField(value: &self.changing) }()
       default: break
       }
     }
@@ -1148,6 +1153,9 @@ nonisolated extension Claviger_V1_Placement: SwiftProtobuf.Message, SwiftProtobu
     if !self.nonVoters.isEmpty {
       try visitor.visitRepeatedStringField(value: self.nonVoters, fieldNumber: 14)
     }
+    if !self.changing.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.changing, fieldNumber: 15)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1166,6 +1174,7 @@ nonisolated extension Claviger_V1_Placement: SwiftProtobuf.Message, SwiftProtobu
     if lhs.survive != rhs.survive {return false}
     if lhs.servePlaintextAt != rhs.servePlaintextAt {return false}
     if lhs.nonVoters != rhs.nonVoters {return false}
+    if lhs.changing != rhs.changing {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
