@@ -1261,6 +1261,9 @@ package nonisolated struct ProtoHeaderRow: Sendable {
   /// from feature level 5 on
   package var overriddenClusters: [String] = []
 
+  /// from feature level 5 on
+  package var evenIfCached: Bool = false
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -5894,7 +5897,7 @@ nonisolated extension ProtoResourceChangeRow: SwiftProtobuf.Message, SwiftProtob
 
 nonisolated extension ProtoHeaderRow: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".HeaderRow"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}proposed_at\0\u{1}principal\0\u{3}idempotency_key\0\u{3}request_digest\0\u{3}expected_generation\0\u{3}audit_record\0\u{3}expected_key\0\u{3}overridden_clusters\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}proposed_at\0\u{1}principal\0\u{3}idempotency_key\0\u{3}request_digest\0\u{3}expected_generation\0\u{3}audit_record\0\u{3}expected_key\0\u{3}overridden_clusters\0\u{3}even_if_cached\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -5910,6 +5913,7 @@ nonisolated extension ProtoHeaderRow: SwiftProtobuf.Message, SwiftProtobuf._Mess
       case 6: try { try decoder.decodeSingularBytesField(value: &self.auditRecord) }()
       case 7: try { try decoder.decodeSingularBytesField(value: &self.expectedKey) }()
       case 8: try { try decoder.decodeRepeatedStringField(value: &self.overriddenClusters) }()
+      case 9: try { try decoder.decodeSingularBoolField(value: &self.evenIfCached) }()
       default: break
       }
     }
@@ -5944,6 +5948,9 @@ nonisolated extension ProtoHeaderRow: SwiftProtobuf.Message, SwiftProtobuf._Mess
     if !self.overriddenClusters.isEmpty {
       try visitor.visitRepeatedStringField(value: self.overriddenClusters, fieldNumber: 8)
     }
+    if self.evenIfCached != false {
+      try visitor.visitSingularBoolField(value: self.evenIfCached, fieldNumber: 9)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -5956,6 +5963,7 @@ nonisolated extension ProtoHeaderRow: SwiftProtobuf.Message, SwiftProtobuf._Mess
     if lhs.auditRecord != rhs.auditRecord {return false}
     if lhs.expectedKey != rhs.expectedKey {return false}
     if lhs.overriddenClusters != rhs.overriddenClusters {return false}
+    if lhs.evenIfCached != rhs.evenIfCached {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

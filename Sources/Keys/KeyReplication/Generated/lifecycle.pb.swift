@@ -102,6 +102,11 @@ package nonisolated struct ProtoDestructionRow: Sendable {
   /// from feature level 5 on
   package var overriddenClusters: [String] = []
 
+  /// from feature level 5 on; 0 without caches
+  package var cacheAge: Int64 = 0
+
+  package var cacheStaleness: Int64 = 0
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -559,6 +564,8 @@ package nonisolated struct ProtoCacheRow: Sendable {
 
   package var longestAge: Int64 = 0
 
+  package var tenantRevision: UInt64 = 0
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -692,7 +699,7 @@ nonisolated extension ProtoDeadlineRow: SwiftProtobuf.Message, SwiftProtobuf._Me
 
 nonisolated extension ProtoDestructionRow: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".DestructionRow"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}unusable_since\0\u{3}due_elapsed\0\u{3}was_active\0\u{3}destroyed_at\0\u{3}last_epoch\0\u{3}backup_retention\0\u{3}overridden_clusters\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}unusable_since\0\u{3}due_elapsed\0\u{3}was_active\0\u{3}destroyed_at\0\u{3}last_epoch\0\u{3}backup_retention\0\u{3}overridden_clusters\0\u{3}cache_age\0\u{3}cache_staleness\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -707,6 +714,8 @@ nonisolated extension ProtoDestructionRow: SwiftProtobuf.Message, SwiftProtobuf.
       case 5: try { try decoder.decodeSingularUInt32Field(value: &self.lastEpoch) }()
       case 6: try { try decoder.decodeSingularInt64Field(value: &self.backupRetention) }()
       case 7: try { try decoder.decodeRepeatedStringField(value: &self.overriddenClusters) }()
+      case 8: try { try decoder.decodeSingularInt64Field(value: &self.cacheAge) }()
+      case 9: try { try decoder.decodeSingularInt64Field(value: &self.cacheStaleness) }()
       default: break
       }
     }
@@ -738,6 +747,12 @@ nonisolated extension ProtoDestructionRow: SwiftProtobuf.Message, SwiftProtobuf.
     if !self.overriddenClusters.isEmpty {
       try visitor.visitRepeatedStringField(value: self.overriddenClusters, fieldNumber: 7)
     }
+    if self.cacheAge != 0 {
+      try visitor.visitSingularInt64Field(value: self.cacheAge, fieldNumber: 8)
+    }
+    if self.cacheStaleness != 0 {
+      try visitor.visitSingularInt64Field(value: self.cacheStaleness, fieldNumber: 9)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -749,6 +764,8 @@ nonisolated extension ProtoDestructionRow: SwiftProtobuf.Message, SwiftProtobuf.
     if lhs.lastEpoch != rhs.lastEpoch {return false}
     if lhs.backupRetention != rhs.backupRetention {return false}
     if lhs.overriddenClusters != rhs.overriddenClusters {return false}
+    if lhs.cacheAge != rhs.cacheAge {return false}
+    if lhs.cacheStaleness != rhs.cacheStaleness {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -1569,7 +1586,7 @@ nonisolated extension ProtoCachePolicyRow: SwiftProtobuf.Message, SwiftProtobuf.
 
 nonisolated extension ProtoCacheRow: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".CacheRow"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}policy\0\u{3}longest_age\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}policy\0\u{3}longest_age\0\u{3}tenant_revision\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1579,6 +1596,7 @@ nonisolated extension ProtoCacheRow: SwiftProtobuf.Message, SwiftProtobuf._Messa
       switch fieldNumber {
       case 1: try { try decoder.decodeSingularMessageField(value: &self._policy) }()
       case 2: try { try decoder.decodeSingularInt64Field(value: &self.longestAge) }()
+      case 3: try { try decoder.decodeSingularUInt64Field(value: &self.tenantRevision) }()
       default: break
       }
     }
@@ -1595,12 +1613,16 @@ nonisolated extension ProtoCacheRow: SwiftProtobuf.Message, SwiftProtobuf._Messa
     if self.longestAge != 0 {
       try visitor.visitSingularInt64Field(value: self.longestAge, fieldNumber: 2)
     }
+    if self.tenantRevision != 0 {
+      try visitor.visitSingularUInt64Field(value: self.tenantRevision, fieldNumber: 3)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   package static func ==(lhs: ProtoCacheRow, rhs: ProtoCacheRow) -> Bool {
     if lhs._policy != rhs._policy {return false}
     if lhs.longestAge != rhs.longestAge {return false}
+    if lhs.tenantRevision != rhs.tenantRevision {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

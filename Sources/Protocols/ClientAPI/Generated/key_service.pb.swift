@@ -770,11 +770,58 @@ package nonisolated struct Claviger_V1_KeyResponse: Sendable {
 
   package var certificates: [Claviger_V1_KeyCertificate] = []
 
+  /// Only DescribeKey, DisableKey and the changes of a version's state set it, for a key that ever allowed caching.
+  package var caching: Claviger_V1_KeyCaching {
+    get {_caching ?? Claviger_V1_KeyCaching()}
+    set {_caching = newValue}
+  }
+  /// Returns true if `caching` has been explicitly set.
+  package var hasCaching: Bool {self._caching != nil}
+  /// Clears the value of `caching`. Subsequent reads from it will return its default value.
+  package mutating func clearCaching() {self._caching = nil}
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
 
   fileprivate var _key: Claviger_V1_Key? = nil
+  fileprivate var _caching: Claviger_V1_KeyCaching? = nil
+}
+
+/// What callers' caches may do with the data keys of a key. Dates are milliseconds since 1970.
+package nonisolated struct Claviger_V1_KeyCaching: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// The policy in force, as in CachePolicy.
+  package var maxAgeMs: Int64 = 0
+
+  package var maxMessages: UInt64 = 0
+
+  /// Until when caches may use the data keys of a version that becomes unusable now.
+  package var serveUntil: Int64 = 0
+
+  /// The versions that no longer protect, and under which caches may still seal.
+  package var sealing: [Claviger_V1_KeyCaching.Sealing] = []
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package nonisolated struct Sealing: Sendable {
+    // SwiftProtobuf.Message conformance is added in an extension below. See the
+    // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+    // methods supported on all messages.
+
+    package var version: UInt32 = 0
+
+    package var until: Int64 = 0
+
+    package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+    package init() {}
+  }
+
+  package init() {}
 }
 
 package nonisolated struct Claviger_V1_KeyCertificate: Sendable {
@@ -2434,7 +2481,7 @@ nonisolated extension Claviger_V1_DescribeKeyRequest: SwiftProtobuf.Message, Swi
 
 nonisolated extension Claviger_V1_KeyResponse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".KeyResponse"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}key\0\u{3}consistency_token\0\u{3}key_description\0\u{1}arn\0\u{3}cluster_records\0\u{3}kmip_objects\0\u{1}releases\0\u{3}releases_withheld\0\u{4}\u{c}object_id\0\u{1}certificates\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}key\0\u{3}consistency_token\0\u{3}key_description\0\u{1}arn\0\u{3}cluster_records\0\u{3}kmip_objects\0\u{1}releases\0\u{3}releases_withheld\0\u{4}\u{c}object_id\0\u{1}certificates\0\u{1}caching\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2452,6 +2499,7 @@ nonisolated extension Claviger_V1_KeyResponse: SwiftProtobuf.Message, SwiftProto
       case 8: try { try decoder.decodeSingularBoolField(value: &self.releasesWithheld) }()
       case 20: try { try decoder.decodeSingularBytesField(value: &self.objectID) }()
       case 21: try { try decoder.decodeRepeatedMessageField(value: &self.certificates) }()
+      case 22: try { try decoder.decodeSingularMessageField(value: &self._caching) }()
       default: break
       }
     }
@@ -2492,6 +2540,9 @@ nonisolated extension Claviger_V1_KeyResponse: SwiftProtobuf.Message, SwiftProto
     if !self.certificates.isEmpty {
       try visitor.visitRepeatedMessageField(value: self.certificates, fieldNumber: 21)
     }
+    try { if let v = self._caching {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 22)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -2506,6 +2557,87 @@ nonisolated extension Claviger_V1_KeyResponse: SwiftProtobuf.Message, SwiftProto
     if lhs.releasesWithheld != rhs.releasesWithheld {return false}
     if lhs.objectID != rhs.objectID {return false}
     if lhs.certificates != rhs.certificates {return false}
+    if lhs._caching != rhs._caching {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Claviger_V1_KeyCaching: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".KeyCaching"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}max_age_ms\0\u{3}max_messages\0\u{3}serve_until\0\u{1}sealing\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularInt64Field(value: &self.maxAgeMs) }()
+      case 2: try { try decoder.decodeSingularUInt64Field(value: &self.maxMessages) }()
+      case 3: try { try decoder.decodeSingularInt64Field(value: &self.serveUntil) }()
+      case 4: try { try decoder.decodeRepeatedMessageField(value: &self.sealing) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if self.maxAgeMs != 0 {
+      try visitor.visitSingularInt64Field(value: self.maxAgeMs, fieldNumber: 1)
+    }
+    if self.maxMessages != 0 {
+      try visitor.visitSingularUInt64Field(value: self.maxMessages, fieldNumber: 2)
+    }
+    if self.serveUntil != 0 {
+      try visitor.visitSingularInt64Field(value: self.serveUntil, fieldNumber: 3)
+    }
+    if !self.sealing.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.sealing, fieldNumber: 4)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Claviger_V1_KeyCaching, rhs: Claviger_V1_KeyCaching) -> Bool {
+    if lhs.maxAgeMs != rhs.maxAgeMs {return false}
+    if lhs.maxMessages != rhs.maxMessages {return false}
+    if lhs.serveUntil != rhs.serveUntil {return false}
+    if lhs.sealing != rhs.sealing {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Claviger_V1_KeyCaching.Sealing: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = Claviger_V1_KeyCaching.protoMessageName + ".Sealing"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}version\0\u{1}until\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularUInt32Field(value: &self.version) }()
+      case 2: try { try decoder.decodeSingularInt64Field(value: &self.until) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if self.version != 0 {
+      try visitor.visitSingularUInt32Field(value: self.version, fieldNumber: 1)
+    }
+    if self.until != 0 {
+      try visitor.visitSingularInt64Field(value: self.until, fieldNumber: 2)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Claviger_V1_KeyCaching.Sealing, rhs: Claviger_V1_KeyCaching.Sealing) -> Bool {
+    if lhs.version != rhs.version {return false}
+    if lhs.until != rhs.until {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

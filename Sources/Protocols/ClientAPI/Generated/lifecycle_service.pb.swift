@@ -68,6 +68,10 @@ package nonisolated struct Claviger_V1_KeyStateRequest: Sendable {
   /// key. At most 16.
   package var overrideClusters: [String] = []
 
+  /// For ScheduleDestruction and DestroyKey: also a version under which callers' caches may still seal. What they seal
+  /// is then lost. even_if_used does not imply this.
+  package var evenIfCached: Bool = false
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -453,6 +457,8 @@ package nonisolated struct Claviger_V1_SetKeyFloorRequest: Sendable {
   /// As in KeyStateRequest.
   package var overrideClusters: [String] = []
 
+  package var evenIfCached: Bool = false
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -484,12 +490,23 @@ package nonisolated struct Claviger_V1_SetKeyFloorResponse: Sendable {
 
   package var consistencyToken: Data = Data()
 
+  /// As in KeyResponse.
+  package var caching: Claviger_V1_KeyCaching {
+    get {_caching ?? Claviger_V1_KeyCaching()}
+    set {_caching = newValue}
+  }
+  /// Returns true if `caching` has been explicitly set.
+  package var hasCaching: Bool {self._caching != nil}
+  /// Clears the value of `caching`. Subsequent reads from it will return its default value.
+  package mutating func clearCaching() {self._caching = nil}
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
 
   fileprivate var _key: Claviger_V1_Key? = nil
   fileprivate var _hit: Claviger_V1_KeyUsage? = nil
+  fileprivate var _caching: Claviger_V1_KeyCaching? = nil
 }
 
 /// A key rotates at the first bound that it reaches. 0 is no bound.
@@ -580,6 +597,9 @@ package nonisolated struct Claviger_V1_CachePolicy: Sendable {
 
   /// In the answer to a write.
   package var consistencyToken: Data = Data()
+
+  /// In answers about a tenant: it has never had a key in this placement.
+  package var tenantUnknown: Bool = false
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -784,7 +804,7 @@ fileprivate nonisolated let _protobuf_package = "claviger.v1"
 
 nonisolated extension Claviger_V1_KeyStateRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".KeyStateRequest"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}version\0\u{1}days\0\u{3}even_if_used\0\u{1}reason\0\u{3}expected_generation\0\u{3}idempotency_key\0\u{3}consistency_token\0\u{3}override_clusters\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}version\0\u{1}days\0\u{3}even_if_used\0\u{1}reason\0\u{3}expected_generation\0\u{3}idempotency_key\0\u{3}consistency_token\0\u{3}override_clusters\0\u{3}even_if_cached\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -801,6 +821,7 @@ nonisolated extension Claviger_V1_KeyStateRequest: SwiftProtobuf.Message, SwiftP
       case 7: try { try decoder.decodeSingularBytesField(value: &self.idempotencyKey) }()
       case 8: try { try decoder.decodeSingularBytesField(value: &self.consistencyToken) }()
       case 9: try { try decoder.decodeRepeatedStringField(value: &self.overrideClusters) }()
+      case 10: try { try decoder.decodeSingularBoolField(value: &self.evenIfCached) }()
       default: break
       }
     }
@@ -838,6 +859,9 @@ nonisolated extension Claviger_V1_KeyStateRequest: SwiftProtobuf.Message, SwiftP
     if !self.overrideClusters.isEmpty {
       try visitor.visitRepeatedStringField(value: self.overrideClusters, fieldNumber: 9)
     }
+    if self.evenIfCached != false {
+      try visitor.visitSingularBoolField(value: self.evenIfCached, fieldNumber: 10)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -851,6 +875,7 @@ nonisolated extension Claviger_V1_KeyStateRequest: SwiftProtobuf.Message, SwiftP
     if lhs.idempotencyKey != rhs.idempotencyKey {return false}
     if lhs.consistencyToken != rhs.consistencyToken {return false}
     if lhs.overrideClusters != rhs.overrideClusters {return false}
+    if lhs.evenIfCached != rhs.evenIfCached {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -1558,7 +1583,7 @@ nonisolated extension Claviger_V1_KeyUsage.Total: SwiftProtobuf.Message, SwiftPr
 
 nonisolated extension Claviger_V1_SetKeyFloorRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".SetKeyFloorRequest"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}version\0\u{3}dry_run\0\u{3}expected_generation\0\u{3}idempotency_key\0\u{3}consistency_token\0\u{3}override_clusters\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}version\0\u{3}dry_run\0\u{3}expected_generation\0\u{3}idempotency_key\0\u{3}consistency_token\0\u{3}override_clusters\0\u{3}even_if_cached\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1573,6 +1598,7 @@ nonisolated extension Claviger_V1_SetKeyFloorRequest: SwiftProtobuf.Message, Swi
       case 5: try { try decoder.decodeSingularBytesField(value: &self.idempotencyKey) }()
       case 6: try { try decoder.decodeSingularBytesField(value: &self.consistencyToken) }()
       case 7: try { try decoder.decodeRepeatedStringField(value: &self.overrideClusters) }()
+      case 8: try { try decoder.decodeSingularBoolField(value: &self.evenIfCached) }()
       default: break
       }
     }
@@ -1600,6 +1626,9 @@ nonisolated extension Claviger_V1_SetKeyFloorRequest: SwiftProtobuf.Message, Swi
     if !self.overrideClusters.isEmpty {
       try visitor.visitRepeatedStringField(value: self.overrideClusters, fieldNumber: 7)
     }
+    if self.evenIfCached != false {
+      try visitor.visitSingularBoolField(value: self.evenIfCached, fieldNumber: 8)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1611,6 +1640,7 @@ nonisolated extension Claviger_V1_SetKeyFloorRequest: SwiftProtobuf.Message, Swi
     if lhs.idempotencyKey != rhs.idempotencyKey {return false}
     if lhs.consistencyToken != rhs.consistencyToken {return false}
     if lhs.overrideClusters != rhs.overrideClusters {return false}
+    if lhs.evenIfCached != rhs.evenIfCached {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -1618,7 +1648,7 @@ nonisolated extension Claviger_V1_SetKeyFloorRequest: SwiftProtobuf.Message, Swi
 
 nonisolated extension Claviger_V1_SetKeyFloorResponse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".SetKeyFloorResponse"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}key\0\u{1}hit\0\u{3}consistency_token\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}key\0\u{1}hit\0\u{3}consistency_token\0\u{1}caching\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1629,6 +1659,7 @@ nonisolated extension Claviger_V1_SetKeyFloorResponse: SwiftProtobuf.Message, Sw
       case 1: try { try decoder.decodeSingularMessageField(value: &self._key) }()
       case 2: try { try decoder.decodeSingularMessageField(value: &self._hit) }()
       case 3: try { try decoder.decodeSingularBytesField(value: &self.consistencyToken) }()
+      case 4: try { try decoder.decodeSingularMessageField(value: &self._caching) }()
       default: break
       }
     }
@@ -1648,6 +1679,9 @@ nonisolated extension Claviger_V1_SetKeyFloorResponse: SwiftProtobuf.Message, Sw
     if !self.consistencyToken.isEmpty {
       try visitor.visitSingularBytesField(value: self.consistencyToken, fieldNumber: 3)
     }
+    try { if let v = self._caching {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 4)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1655,6 +1689,7 @@ nonisolated extension Claviger_V1_SetKeyFloorResponse: SwiftProtobuf.Message, Sw
     if lhs._key != rhs._key {return false}
     if lhs._hit != rhs._hit {return false}
     if lhs.consistencyToken != rhs.consistencyToken {return false}
+    if lhs._caching != rhs._caching {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -1796,7 +1831,7 @@ nonisolated extension Claviger_V1_GetAutoRotationRequest: SwiftProtobuf.Message,
 
 nonisolated extension Claviger_V1_CachePolicy: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".CachePolicy"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}max_age_ms\0\u{3}max_messages\0\u{1}inherited\0\u{3}longest_age_ms\0\u{3}copy_from\0\u{3}consistency_token\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}max_age_ms\0\u{3}max_messages\0\u{1}inherited\0\u{3}longest_age_ms\0\u{3}copy_from\0\u{3}consistency_token\0\u{3}tenant_unknown\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1810,6 +1845,7 @@ nonisolated extension Claviger_V1_CachePolicy: SwiftProtobuf.Message, SwiftProto
       case 4: try { try decoder.decodeSingularInt64Field(value: &self.longestAgeMs) }()
       case 5: try { try decoder.decodeSingularStringField(value: &self.copyFrom) }()
       case 6: try { try decoder.decodeSingularBytesField(value: &self.consistencyToken) }()
+      case 7: try { try decoder.decodeSingularBoolField(value: &self.tenantUnknown) }()
       default: break
       }
     }
@@ -1834,6 +1870,9 @@ nonisolated extension Claviger_V1_CachePolicy: SwiftProtobuf.Message, SwiftProto
     if !self.consistencyToken.isEmpty {
       try visitor.visitSingularBytesField(value: self.consistencyToken, fieldNumber: 6)
     }
+    if self.tenantUnknown != false {
+      try visitor.visitSingularBoolField(value: self.tenantUnknown, fieldNumber: 7)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1844,6 +1883,7 @@ nonisolated extension Claviger_V1_CachePolicy: SwiftProtobuf.Message, SwiftProto
     if lhs.longestAgeMs != rhs.longestAgeMs {return false}
     if lhs.copyFrom != rhs.copyFrom {return false}
     if lhs.consistencyToken != rhs.consistencyToken {return false}
+    if lhs.tenantUnknown != rhs.tenantUnknown {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
