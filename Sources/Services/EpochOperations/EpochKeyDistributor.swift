@@ -151,6 +151,8 @@ package final class EpochKeyDistributor: Sendable {
         case .fetch(let number): await fetch(number, at: runtime)
         case .begin(let number):
             // A leader that cannot store its keys would announce one epoch after the other.
+            try EpochRoom(stored: core.materials.epochs.count, capacity: EpochStore.capacity)
+                .checkBegin(kept: stored(at: runtime).count, replacesTenantKeys: runtime.view.awaitsNewTenantKeys)
             try core.materials.epochs.probe()
             let hierarchy = core.materials.hierarchy
             let secret = try hierarchy.generateKey()

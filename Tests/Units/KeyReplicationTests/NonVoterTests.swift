@@ -119,6 +119,31 @@ struct NonVoterTests {
     @Test("Absent non-voters cannot fill the others' stores") func limit() throws {
         let count = try turnovers(upTo: EpochStep.maximumKept + 1, with: Self.voters)
         #expect(count == EpochStep.maximumKept)
+
+        // A replacement of the tenant keys does not wait, and the pause goes on after it.
+        try accept(.lifecycle(.requestTurnover(tenantKeys: true)))
+        let next = EpochNumber(view.epochStatus.last.rawValue + 1)
+        #expect(leaderSteps.contains(.begin(next)))
+        try accept(.activateEpoch(try beginEpoch(storedBy: Self.voters)))
+        #expect(!view.awaitsNewTenantKeys)
+    }
+
+    @Test("No epoch begins without room for its key, and waiting placements leave room for others") func room() {
+        func mayBegin(stored: Int, kept: Int, replacesTenantKeys: Bool = false) -> Bool {
+            do {
+                let room = EpochRoom(stored: stored, capacity: 800)
+                try room.checkBegin(kept: kept, replacesTenantKeys: replacesTenantKeys)
+                return true
+            } catch {
+                return false
+            }
+        }
+        let ordinary = [799, 800].map { mayBegin(stored: $0, kept: 1) }
+        let waiting = [599, 600].map { mayBegin(stored: $0, kept: 40) }
+        let replacing = [699, 700].map { mayBegin(stored: $0, kept: 40, replacesTenantKeys: true) }
+        #expect(ordinary == [true, false])
+        #expect(waiting == [true, false])
+        #expect(replacing == [true, false])
     }
 
     // MARK: Members

@@ -10,6 +10,9 @@ package final class EpochStore: Sendable, Redacted {
     /// What their names end with once a start without the node's RocksDB has set them aside.
     package static let asideSuffix = ".former"
 
+    /// The most keys that a store holds, for all placements together.
+    package static let capacity = EpochStoreFile.entryLimit
+
     /// The keys that were set aside, if they are this replica's.
     private let aside: EpochStore?
     private let cluster: [UInt8]
@@ -135,6 +138,9 @@ package final class EpochStore: Sendable, Redacted {
             try SecretFile.replaceAndOverwrite(path, with: try file.encode(copy.entries, seal: seal))
         }
     }
+
+    /// How many keys the store holds.
+    package var count: Int { entries.withLock { $0.count } }
 
     /// What the store holds, in order, without secrets.
     package func list() -> [EpochListing] {

@@ -80,17 +80,17 @@ package enum EpochStep: Hashable, Sendable {
     }
 
     /// Most epochs that wait for an absent voter. Further ones would only fill the others' stores.
-    private static let maximumWaiting = 16
-    /// Most epochs that wait for anybody. A node keeps the keys of all its placements in one file of limited size.
+    static let maximumWaiting = 16
+    /// Most epochs that wait for a non-voter, apart from those that replace the tenant keys. See also `EpochRoom`.
     package static let maximumKept = 256
 
     /// Whether so many epochs wait for absent holders that no further one begins.
     private static func isPaused(by epochs: [Epoch], in view: KeyView) -> Bool {
         let active = epochs.filter { $0.state == .active }
         guard active.count > maximumWaiting else { return false }
-        guard active.count <= maximumKept, let record = view.placement, !record.nonVotingReplicas.isEmpty else {
-            return true
-        }
+        guard let record = view.placement, !record.nonVotingReplicas.isEmpty else { return true }
+        // Keys that a former holder knows must not go on wrapping new keys until a non-voter is back.
+        guard active.count <= maximumKept || view.awaitsNewTenantKeys else { return true }
         let voters = record.voters(among: view.holders)
         let waiting = active.count { epoch in voters.contains { !epoch.rewrapConfirmations.contains($0.replica) } }
         return waiting > maximumWaiting
@@ -103,5 +103,13 @@ package enum EpochStep: Hashable, Sendable {
         let record = view.lifecycle
         // A date far ahead came from a wrong clock, and must not put the turnover off.
         return epoch.number <= record.outgoingEpoch || (now - since).magnitude >= record.settings.epochPeriod
+    }
+}
+
+extension KeyView {
+    /// Whether the tenant keys are to be replaced, and the epoch for that is not active yet.
+    package var awaitsNewTenantKeys: Bool {
+        guard let current = epochStatus.current else { return false }
+        return current <= lifecycle.outgoingTenantKeys
     }
 }
