@@ -181,6 +181,57 @@ struct NonVoterTests {
 
     // MARK: Recovery
 
+    /// Nodes 1 to 9, of which these are fenced and not back.
+    private static func directory(fenced: [UInt16]) -> DirectoryState {
+        var state = DirectoryState()
+        for number in 1...9 as ClosedRange<UInt16> {
+            let isFenced = fenced.contains(number)
+            let node = DirectoryNode(
+                name: "n\(number)", number: number, incarnation: isFenced ? 2 : 1, region: "a", storeID: [],
+                sealingKey: isFenced ? [] : [1], peerEndpoint: "", apiEndpoint: "")
+            state.nodes.append(node)
+        }
+        return state
+    }
+
+    private func unknownDisks(of row: DirectoryGroup, lost: [UInt64], fenced: [UInt16] = []) -> [Wipe] {
+        Self.directory(fenced: fenced)
+            .unknownDisks(of: row, lost: lost, holders: view.holders, lifecycle: view.lifecycle, version: 2)
+    }
+
+    @Test("A recovery names the disks that joined after the end of its log") func unknown() {
+        let name = ReplicaFixture.name.placement
+        var row = DirectoryGroup(id: 2, placement: name, replicas: Self.voters, version: 2)
+        let ordinary = unknownDisks(of: row, lost: Self.voters)
+        #expect(ordinary.isEmpty)
+
+        // Node 9 has replaced node 3 and was abandoned. Node 8 has replaced it in turn.
+        row.replicas = Self.replicas(1, 2, 8)
+        row.departures = [
+            Departure(node: 3, version: 3, state: .wiped), Departure(node: 9, version: 4, state: .abandoned),
+        ]
+        let moved = unknownDisks(of: row, lost: row.replicas).map(\.replica)
+        #expect(moved == Self.replicas(8, 9))
+
+        // The recovery of the directory has fenced the voter 8 and the non-voter 9 already.
+        row.departures = []
+        row.previous = row.replicas
+        row.replicas[2] = ReplicaID(node: 8, incarnation: 2).rawValue
+        row.nonVoters = [ReplicaID(node: 9, incarnation: 2).rawValue]
+        let fenced = unknownDisks(of: row, lost: [], fenced: [8, 9]).map(\.replica)
+        #expect(fenced == Self.replicas(8, 9))
+    }
+
+    @Test("Lost disks that the rows lack become former holders, once") func formerHolders() throws {
+        let lost = Self.replicas(1, 8).map { Wipe(replica: $0, node: "lost", region: "a") }
+        let step = RestoreStep.close(RestoreFixture.origin(""), Restoration.Opening(), lost: lost)
+        try accept(.backup(.restoration(step)))
+        try accept(.backup(.restoration(step)))
+        let former = view.lifecycle.formerHolders.map(\.wipe)
+        #expect(former == [lost[1]])
+        #expect(view.awaitsNewTenantKeys)
+    }
+
     private func lacked(storing epochs: [EpochNumber], before tail: [KeyCommand.Body] = []) throws -> [EpochNumber] {
         let log = UnappliedLog(tail, after: view.position.index)
         return try view.epochsLacked(forRecoveryOf: log, stored: epochs.map(Self.checkValue(of:)))

@@ -8,7 +8,8 @@ package enum RestoreStep: Hashable, Sendable {
     case load([BackupItem], attempt: UInt64)
     case finish(Restoration.Opening, attempt: UInt64)
     /// The first entry of a recovered group. It closes the placement unless that is to open at once.
-    case close(Restoration.Origin, Restoration.Opening)
+    /// Those of `lost` that the rows do not know become former holders.
+    case close(Restoration.Origin, Restoration.Opening, lost: [Wipe] = [])
     /// Changes of keys, versions and grants that are not there are left out.
     case redo([RepeatedChange], attempt: UInt64)
     case finishRedo(attempt: UInt64)

@@ -1,3 +1,4 @@
+import Raft
 import Sovereignty
 
 /// The stages between the beginning of a restore or a recovery and the opening of the placement.
@@ -26,7 +27,9 @@ extension KeyStateMachine {
                 record.enter(opening.firstStage)
             }
             replaceEpochAndTenantKeys(in: &table)
-        case .close(let origin, let opening): try close(at: origin, opening, attempt: gate.index, in: &table)
+        case .close(let origin, let opening, let lost):
+            try close(at: origin, opening, attempt: gate.index, in: &table)
+            addFormerHolders(lost, in: &table)
         case .redo(let changes, _):
             for change in changes { try redo(change, index: gate.index, now: now, in: &table) }
         case .finishRedo: try change(&table) { $0.enter($0.restoration?.holds == true ? .held : nil) }
@@ -118,6 +121,20 @@ extension KeyStateMachine {
         restoration.redoes = restoration.redoes || opening.redoes
         restoration.holds = opening.holds || present.restoration != nil
         try change(&table) { $0.restoration = restoration }
+    }
+
+    /// Receipts must wait for every disk that had an epoch key, also if it got the key after the end of this log.
+    private static func addFormerHolders<Table: KeyTable>(_ lost: [Wipe], in table: inout Table) {
+        for disk in lost where ReplicaID(disk.replica).isWellFormed {
+            var record = table.lifecycle()
+            guard NameRules.isName(disk.node), NameRules.isName(disk.region), table.holder(disk.replica) == nil,
+                !record.accounts(for: disk.replica)
+            else { continue }
+            let wipe = Wipe(replica: disk.replica, node: disk.node, region: disk.region)
+            record.formerHolders.append(FormerHolder(wipe, oldestEpoch: EpochNumber(0)))
+            table.setLifecycle(record)
+            replaceEpochAndTenantKeys(in: &table)
+        }
     }
 
     /// The placement stays closed for the `next` backup, so that it never looks like one that has no keys.

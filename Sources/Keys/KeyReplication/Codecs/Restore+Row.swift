@@ -158,7 +158,7 @@ extension RestoreStep {
         case 1: self = .begin(Restoration.Origin(row.origin), generation: row.generation, after: row.attempt, opening)
         case 2: self = .load(try row.items.map(BackupItem.init(_:)), attempt: row.attempt)
         case 3: self = .finish(opening, attempt: row.attempt)
-        case 4: self = .close(Restoration.Origin(row.origin), opening)
+        case 4: self = .close(Restoration.Origin(row.origin), opening, lost: try row.lost.map(Wipe.init(_:)))
         case 5: self = .redo(try row.changes.map(RepeatedChange.init(_:)), attempt: row.attempt)
         case 6: self = .finishRedo(attempt: row.attempt)
         case 7: self = .open(attempt: row.attempt)
@@ -191,7 +191,8 @@ extension RestoreStep {
             row.redoes = opening.redoes
             row.holds = opening.holds
             row.attempt = attempt
-        case .close(let origin, let opening):
+        case .close(let origin, let opening, let lost):
+            row.lost = lost.map(\.proto)
             row.origin = origin.proto
             row.redoes = opening.redoes
             row.holds = opening.holds

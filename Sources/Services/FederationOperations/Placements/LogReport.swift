@@ -47,6 +47,23 @@ package struct LogReport: Hashable, Sendable {
         return report
     }
 
+    /// The reports of those that answer. All are asked at once, because each silent one takes the whole timeout.
+    package static func ask(each replicas: [ReplicaID], about group: GroupID, from core: NodeCore) async
+        -> [ReplicaID: LogReport]
+    {
+        await withTaskGroup(of: (ReplicaID, LogReport?).self) { tasks in
+            for replica in Set(replicas) {
+                tasks.addTask {
+                    let report = await LogReport.ask(replica, about: group, from: core)
+                    return (replica, report)
+                }
+            }
+            var reports: [ReplicaID: LogReport] = [:]
+            for await (replica, report) in tasks { reports[replica] = report }
+            return reports
+        }
+    }
+
     /// Answers `ask` of other nodes.
     package static func serve(at core: NodeCore) {
         core.cluster.network.serve(.logReport) { [weak core] _, body in

@@ -46,6 +46,12 @@ package final class RecoveryService: Sendable {
                 }
                 plan.warnings.append(problem)
             }
+            if let runtime, best.node == core.node {
+                plan.warnings += unknownDisks(of: runtime, survey).map { disk in
+                    "disk \(disk.incarnation) of node \(disk.node) may have got the keys after the end of this log; "
+                        + "receipts will wait until it is wiped or attested as destroyed"
+                }
+            }
             let verb = request.shownIndex == nil ? "plan" : "recovery"
             call.record.effect = "\(verb) from entry \(best.log.last.index.rawValue) of \(best.node)"
             call.record.effect += ", lost: \(plan.lost.joined(separator: ", ")), approved by: \(plan.approvedBy)"
@@ -163,6 +169,18 @@ package final class RecoveryService: Sendable {
         return nil
     }
 
+    /// Empty below the feature level at which a recovery has an entry that can name them.
+    private func unknownDisks(of runtime: PlacementRuntime, _ survey: SurvivorSurvey) -> [Wipe] {
+        let state = federation.directory
+        let view = runtime.view
+        guard view.featureLevel >= FeatureLevel.safeRestores, let group = state.group(runtime.group.rawValue) else {
+            return []
+        }
+        return state.unknownDisks(
+            of: group, lost: survey.lost.map(\.replica.rawValue), holders: view.holders, lifecycle: view.lifecycle,
+            version: view.placement?.assignment?.version ?? 1)
+    }
+
     private func revocations(of request: RecoveryRequest) -> [Revocation] {
         let now = core.wallClock()
         return request.revocations.map { Revocation(subject: $0, reason: "repeated after a recovery", revokedAt: now) }
@@ -197,6 +215,8 @@ package final class RecoveryService: Sendable {
     ) async throws(KMSError) {
         let log = survey.survivors[0].log
         var start = HistoryStart(after: Self.highestTerm(in: survey), lastIndex: log.last.index)
+        // The fences change what the directory says.
+        let unknown = unknownDisks(of: runtime, survey)
         if hasClaims {
             start.term = try await core.proposer.claim(try claim(of: runtime.group, survey), in: context)
         } else {
@@ -205,7 +225,8 @@ package final class RecoveryService: Sendable {
         if runtime.view.featureLevel >= FeatureLevel.safeRestores {
             let origin = Restoration.Origin(
                 backup: "", group: runtime.group.rawValue, position: log.position, time: time)
-            let close = KeyCommand(.backup(.restoration(.close(origin, opening))), header: header(context))
+            let step = RestoreStep.close(origin, opening, lost: unknown)
+            let close = KeyCommand(.backup(.restoration(step)), header: header(context))
             start.command = KeyCommandCodec.encode(close)
         }
         try await goOnAlone(with: runtime.group, start)

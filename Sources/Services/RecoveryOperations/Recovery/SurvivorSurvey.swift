@@ -11,8 +11,8 @@ struct SurvivorSurvey {
     /// The most advanced log first. Of equal logs, a voter's comes first.
     private(set) var survivors: [(node: String, log: LogReport)] = []
     /// Voters and non-voters that do not answer. A non-voter may have followed the lost majority, and so have writes
-    /// and epoch keys of which the new history knows nothing. Its fence keeps the former, and has receipts wait for
-    /// the latter.
+    /// and epoch keys of which the new history knows nothing. Its fence keeps the former out. Receipts wait for
+    /// the latter, through the rows or through `DirectoryState.unknownDisks`.
     private(set) var lost: [(node: String, replica: ReplicaID)] = []
     /// Other learners that do not answer. They are not fenced, since they cannot form a majority.
     private(set) var silentLearners: [String] = []
@@ -34,15 +34,15 @@ struct SurvivorSurvey {
         let unknown = nonVoters.isEmpty ? [] : Self.holders(of: row, beside: members, at: core)
         isAtNonVoter = nonVoters.contains(cluster.replica.node)
         var working: [ReplicaID] = []
-        for replica in Set(members.replicas + unknown).sorted() {
+        let replicas = Set(members.replicas + unknown).sorted()
+        let incarnations = replicas.map { Self.presentIncarnation(of: $0, in: state, own: cluster.replica) }
+        let logs = await LogReport.ask(each: incarnations, about: group, from: core)
+        for (replica, present) in zip(replicas, incarnations) {
             let entry = state.node(replica.node)
             let node = entry?.name ?? "number \(replica.node)"
-            // A node that was fenced may be back as its next incarnation, with the replica that it had.
-            let isOwn = replica.sharesNode(with: cluster.replica)
-            let present = isOwn ? cluster.replica : max(replica, entry.map { ReplicaID($0.replica) } ?? replica)
             let isVoter = members.voters.contains(replica) || members.votersOutgoing.contains(replica)
             let isNonVoter = nonVoters.contains(replica.node) && row?.involves(replica.node) == true
-            let log = await LogReport.ask(present, about: group, from: core)
+            let log = logs[present]
             if let log, log.isFenced || present == replica {
                 if !survivors.contains(where: { $0.node == node }) { survivors.append((node, log)) }
                 if !log.isFenced { working.append(replica) }
@@ -72,6 +72,13 @@ struct SurvivorSurvey {
         let last = (row?.nonVoterNodes ?? []).compactMap { state.node($0)?.name }
         let rank = { (node: String) in last.contains(node) ? 0 : 1 }
         survivors.sort { ($0.log.position, rank($0.node), $1.node) > ($1.log.position, rank($1.node), $0.node) }
+    }
+
+    /// A node that was fenced may be back as its next incarnation, with the replica that it had.
+    private static func presentIncarnation(of replica: ReplicaID, in state: DirectoryState, own: ReplicaID) -> ReplicaID
+    {
+        guard !replica.sharesNode(with: own) else { return own }
+        return max(replica, state.node(replica.node).map { ReplicaID($0.replica) } ?? replica)
     }
 
     /// The numbers of the nodes that the directory or this node's rows have as non-voters.

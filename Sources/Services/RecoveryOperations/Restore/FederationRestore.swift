@@ -129,14 +129,11 @@ struct FederationRestore: Sendable {
 
     /// A holder that does not answer has to catch up before it serves, and is not waited for.
     private func awaitHolders(of runtime: PlacementRuntime, having index: LogIndex, in context: RequestContext) async {
-        for holder in runtime.view.holders {
-            while context.remaining > .seconds(2), !Task.isCancelled,
-                let log = await LogReport.ask(
-                    ReplicaID(holder.replica), about: GroupID.directory, from: core),
-                log.commit < index
-            {
-                try? await Task.sleep(for: .milliseconds(20))
-            }
+        var behind = runtime.view.holders.map { ReplicaID($0.replica) }
+        while !behind.isEmpty, context.remaining > .seconds(2), !Task.isCancelled {
+            let logs = await LogReport.ask(each: behind, about: GroupID.directory, from: core)
+            behind = logs.filter { $0.value.commit < index }.map(\.key)
+            if !behind.isEmpty { try? await Task.sleep(for: .milliseconds(20)) }
         }
     }
 }

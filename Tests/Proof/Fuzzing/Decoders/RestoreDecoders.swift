@@ -41,7 +41,8 @@ enum RestoreDecoders {
         ]
         return [
             .begin(origin, generation: 2, after: 0), .load([.key(key)], attempt: attempt),
-            .finish(.init(redoes: true, holds: true), attempt: attempt), .close(origin, .init(holds: true)),
+            .finish(.init(redoes: true, holds: true), attempt: attempt),
+            .close(origin, .init(holds: true), lost: [Wipe(replica: 0x9_0001, node: "a", region: "b")]),
             .redo(changes, attempt: attempt), .finishRedo(attempt: attempt), .open(attempt: attempt),
             .abandon(attempt: attempt, replacement: .init(backup: "y", position: position)), .discard,
             .beginPartial(PartialRestore(backup: "x", tenant: name.tenant, key: name)),

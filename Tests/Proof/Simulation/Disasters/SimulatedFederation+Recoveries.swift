@@ -77,7 +77,7 @@ extension SimulatedFederation {
             return proceed(job, at: node) { self.goOnAlone(with: group, start, at: node) }
         }
         guard leader(of: SimulationPlan.directory) != nil else { return }
-        start.command = closing(job, at: node, from: last)
+        start.command = closing(job, at: node, from: last, lost: lost)
         self.claim(claim, for: job, at: node) { term in
             start.term = term
             if nonVoters.contains(node.replica) { self.events.note(.recoveredFromNonVoter) }
@@ -86,13 +86,25 @@ extension SimulatedFederation {
     }
 
     /// The command that keeps a recovered placement closed; empty where it opens at once.
-    private func closing(_ job: Disaster.Job, at node: SimulatedNode, from last: LogPosition) -> [UInt8] {
+    private func closing(_ job: Disaster.Job, at node: SimulatedNode, from last: LogPosition, lost: [ReplicaID])
+        -> [UInt8]
+    {
         let opening = drawOpening()
         guard node.view(of: job.group)?.featureLevel ?? 0 >= FeatureLevel.safeRestores else { return [] }
         let generation = node.view(of: job.group)?.placement?.generation ?? 0
         let position = HistoryPosition(generation: generation, term: last.term.rawValue, index: last.index.rawValue)
         let origin = Restoration.Origin(backup: "", group: job.group.rawValue, position: position, time: 0)
-        return payload(.close(origin, opening), for: job, at: node)
+        let state = node.directory.state
+        var unknown: [Wipe] = []
+        // Seeds without non-voters keep their course, because tests pin some of them.
+        if plan.faults.contains(.nonVoters), let row = state.group(job.group.rawValue),
+            let view = node.view(of: job.group)
+        {
+            unknown = state.unknownDisks(
+                of: row, lost: lost.map(\.rawValue), holders: view.holders, lifecycle: view.lifecycle,
+                version: view.placement?.assignment?.version ?? 1)
+        }
+        return payload(.close(origin, opening, lost: unknown), for: job, at: node)
     }
 
     // MARK: Founding

@@ -13,7 +13,7 @@ extension SimulatedPartnership {
         switch body {
         case .access(.vote): history.lastVote = entry
         case .publication(.revoke(let name, _)): history.lastRevocations[name] = entry
-        case .backup(.restoration(.close(let origin, _))) where origin.isRecovery: history.lastRecovery = entry
+        case .backup(.restoration(.close(let origin, _, _))) where origin.isRecovery: history.lastRecovery = entry
         case .resources(let changes):
             guard case .delete(Partner.id(named: subscriber.name), _)? = changes.first else { return }
             history.lastRemoval = entry

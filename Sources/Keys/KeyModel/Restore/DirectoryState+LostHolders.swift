@@ -1,0 +1,49 @@
+import Raft
+
+extension DirectoryState {
+    /// Whether the replica's node has a later incarnation, so that its disk is given up.
+    package func isFenced(replica: UInt64) -> Bool {
+        node(ReplicaID(replica).node).map { $0.replica > replica } ?? false
+    }
+
+    /// The disks that may have a group's keys although the rows of the replica that recovers it do not know them.
+    /// Nothing waits for a non-voter, so it can miss whole moves. In doubt a disk is named, since an operator can
+    /// attest it.
+    ///
+    /// - Parameters:
+    ///   - lost: the replicas that the recovery fences.
+    ///   - holders: those in the rows.
+    ///   - version: of the assignment in the rows.
+    package func unknownDisks(
+        of group: DirectoryGroup, lost: [UInt64], holders: [Holder], lifecycle: LifecycleRecord, version: UInt64
+    ) -> [Wipe] {
+        var replicas = lost + group.previous.filter { !group.holders.contains($0) }
+        let departed = group.departures.filter { $0.version > version && $0.state != .wiped }.map(\.node)
+        let named = (holders.map(\.replica) + group.previous).map { ReplicaID($0).node }
+        for entry in nodes where group.holderNodes.contains(entry.number) || departed.contains(entry.number) {
+            if departed.contains(entry.number), entry.hasJoined || entry.isRemoved { replicas.append(entry.replica) }
+            // A fence unsettles the group, and leaves only the former disks of its voters on record.
+            let mayBeFenced = entry.incarnation > 1 && (!group.isSettled || !entry.hasJoined)
+            if mayBeFenced, !named.contains(entry.number) {
+                replicas.append(ReplicaID(node: entry.number, incarnation: entry.incarnation - 1).rawValue)
+            }
+        }
+        var disks: [Wipe] = []
+        for replica in Set(replicas).sorted() where !lifecycle.accounts(for: replica) {
+            guard !holders.contains(where: { $0.replica == replica }), let entry = node(ReplicaID(replica).node) else {
+                continue
+            }
+            disks.append(Wipe(replica: replica, node: entry.name, region: entry.region))
+        }
+        return disks
+    }
+}
+
+extension LifecycleRecord {
+    /// Whether receipts wait for this disk, or it is destroyed. One that wiped its replica may have got another since.
+    func accounts(for replica: UInt64) -> Bool {
+        formerHolders.contains { former in
+            former.wipe.replica == replica && (former.wipe.confirmedAt == nil || !former.wipe.attestedBy.isEmpty)
+        }
+    }
+}
