@@ -36,13 +36,21 @@ package struct Visibility: Sendable {
     /// A statement that selects a tenant's secrets requires that the whole tenant is shown.
     /// The keys are walked once.
     package func filter(_ all: [Policy], keys: some Sequence<Key>) -> [Policy] {
-        var unmatched = all.flatMap(\.statements).filter { shows(withoutKeys: $0) == nil }.map(\.keys)
+        // By tenant, because the selectors of hidden tenants never match, and must not be compared with every key.
+        var unmatched: [TenantName?: [KeySelector]] = [:]
+        for statement in all.flatMap(\.statements) where shows(withoutKeys: statement) == nil {
+            unmatched[statement.keys.tenant, default: []].append(statement.keys)
+        }
         for key in keys {
             guard !unmatched.isEmpty else { break }
             let target = AccessTarget(key.name, tags: key.tags)
-            unmatched.removeAll { $0.matches(target) }
+            for tenant in [nil, target.tenant] {
+                guard var selectors = unmatched.removeValue(forKey: tenant) else { continue }
+                selectors.removeAll { $0.matches(target) }
+                if !selectors.isEmpty { unmatched[tenant] = selectors }
+            }
         }
-        let hiddenSelectors = Set(unmatched)
+        let hiddenSelectors = Set(unmatched.values.joined())
         return all.compactMap { policy in
             var shown = Policy(name: policy.name, version: policy.version, statements: [], changedAt: policy.changedAt)
             shown.statements = policy.statements.filter {

@@ -117,7 +117,7 @@ struct AuditEvidence {
             }
             lines += log.gaps(after: time).map { "node \(node): GAP: \($0)" }
         }
-        let silent = (described?.allHolders ?? nodes).filter { logs[$0] == nil }
+        let silent = (described?.auditedHolders ?? nodes).filter { logs[$0] == nil }
         if !silent.isEmpty { lines.append("no records of \(subject) from \(silent.joined(separator: ", "))") }
         if let end = logs.values.map(\.last).max() {
             let isEarly = end <= time ? ", which is earlier than the state that is kept" : ""

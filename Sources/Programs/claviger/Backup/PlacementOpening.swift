@@ -94,7 +94,7 @@ struct PlacementOpening {
         guard !lost.isEmpty, client.asksOthers else { return lost }
         // A holder answers once it has the list. One that does not answer here learns of it from the directory.
         let described = try await client.describeFederation().placements.first { $0.name == placement }
-        for holder in described?.allHolders ?? [] {
+        for holder in described?.auditedHolders ?? [] {
             _ = try? await client.revocations(node: holder, timeout: .seconds(3))
         }
         return lost

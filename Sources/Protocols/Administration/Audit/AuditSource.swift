@@ -36,11 +36,11 @@ package struct AuditSource: Hashable, Sendable, CustomStringConvertible {
         }
         guard let placement else {
             return asked.flatMap { node in
-                let held = known.placements.filter { $0.allHolders.contains(node) }.map(\.name)
+                let held = known.placements.filter { $0.auditedHolders.contains(node) }.map(\.name)
                 return ([""] + held).map { AuditSource(node: node, placement: $0) }
             }
         }
-        guard let holders = known.placements.first(where: { $0.name == placement })?.allHolders else {
+        guard let holders = known.placements.first(where: { $0.name == placement })?.auditedHolders else {
             throw Self.unknown("placement", placement, among: known.placements.map(\.name))
         }
         return (asked.isEmpty ? holders : asked).map { AuditSource(node: $0, placement: placement) }

@@ -148,6 +148,10 @@ package struct FederationHandler: NativeHandler {
                 message.group = group.id
                 message.holders = federation.holders(of: group, among: groups)
                 message.nonVoters = group.nonVoterNodes.compactMap { state.node($0)?.name }
+                let listed = message.holders + message.nonVoters
+                let leaving = group.departures.filter { $0.state == .leaving }.map(\.node)
+                let involved = (group.nodes + leaving).compactMap { state.node($0) }.filter(\.hasJoined)
+                message.changing = involved.map(\.name).filter { !listed.contains($0) }
                 let former = { (wanted: Departure.State) in
                     group.departures.filter { $0.state == wanted }.compactMap { state.node($0.node)?.name }
                 }
