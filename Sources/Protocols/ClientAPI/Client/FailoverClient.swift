@@ -1,6 +1,7 @@
 package import NIOCore
 import NIOPosix
 import SwiftProtobuf
+import Synchronization
 import TraceContext
 import Transport
 import UnaryGRPC
@@ -16,6 +17,8 @@ package final class FailoverClient: Sendable {
     /// Whether nodes are asked that the configuration does not name.
     package let asksOthers: Bool
     private let balance: Balance
+    /// Until when no call is spread.
+    private let suspension = Mutex<NIODeadline?>(nil)
     let statusRequest: Claviger_V1_NodeStatusRequest
     private let traceParent: TraceParent?
     let writtenSecrets = WrittenTokens()
@@ -65,6 +68,35 @@ package final class FailoverClient: Sendable {
         return try? await eventLoop.submit { core.value.holderCount(of: placement) }.get()
     }
 
+    private var isSpreading: Bool {
+        guard balance != .first else { return false }
+        guard let end = suspension.withLock({ $0 }) else { return true }
+        return end <= NIODeadline.now()
+    }
+
+    /// Sends all calls in the order of preference for a while, as without a `Balance`.
+    package func suspendSpreading(for duration: TimeAmount) {
+        let end = NIODeadline.now() + duration
+        suspension.withLock { $0 = end }
+    }
+
+    /// Makes a call that changes nothing. Holders differ about rights and states while one of them is cut off, so a
+    /// refusal suspends the spreading, and a call that was spread gets the answer of the first holder instead.
+    package func confirmingRefusal<Answer>(
+        suspendingFor duration: TimeAmount, _ call: () async throws(ClientError) -> Answer
+    ) async throws(ClientError) -> Answer {
+        let wasSpreading = isSpreading
+        do throws(ClientError) {
+            return try await call()
+        } catch {
+            let refusals: [ClientError.Code] = [.permissionDenied, .keyNotFound, .invalidKeyState]
+            guard refusals.contains(error.code) else { throw error }
+            suspendSpreading(for: duration)
+            guard wasSpreading else { throw error }
+        }
+        return try await call()
+    }
+
     /// One call: encodes, races, decodes.
     func send<Request: Message, Response: Message>(
         _ method: String, _ request: Request, route: CallRoute, mayHedge: Bool, timeout: TimeAmount?,
@@ -77,7 +109,7 @@ package final class FailoverClient: Sendable {
         } catch {
             throw ClientError(.invalidRequest, "the request cannot be encoded")
         }
-        let narrowed = route.narrowed(for: method, spreading: balance != .first)
+        let narrowed = route.narrowed(for: method, spreading: isSpreading)
         let sent = CallRace.Request(
             method: method, message: ByteBuffer(bytes: bytes), route: narrowed, mayHedge: mayHedge,
             deadline: .now() + (timeout ?? defaultTimeout), asksOnce: asksOnce, changesNothing: changesNothing,

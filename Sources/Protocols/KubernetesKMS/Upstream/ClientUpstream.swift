@@ -16,6 +16,10 @@ package final class ClientUpstream: KeyUpstream {
         var ownName: String?
     }
 
+    /// How long after a refusal all calls go to the holder that the checks ask, so that they agree with Status. It is
+    /// longer than the pause between two checks, which renew it.
+    private static let suspension = TimeAmount.minutes(2)
+
     private let configuredName: String
     private let state: Mutex<State>
 
@@ -66,6 +70,7 @@ package final class ClientUpstream: KeyUpstream {
                 throw ClientError(.internalError, "a node described the key without its primary version")
             }
             let isEnabled = found.enabled && primary.state == .active
+            if !isEnabled { client.suspendSpreading(for: Self.suspension) }
             if isEnabled, !found.name.isEmpty { state.withLock { $0.ownName = $0.ownName ?? found.name } }
             let creationTimes = found.versions.filter { $0.state != .destroyed }.map { ($0.number, $0.created) }
             var described = UpstreamKey(
@@ -77,7 +82,9 @@ package final class ClientUpstream: KeyUpstream {
             }
             return described
         } catch {
-            throw UpstreamError(error)
+            let failure = UpstreamError(error)
+            if failure.kind == .refused || failure.kind == .notFound { client.suspendSpreading(for: Self.suspension) }
+            throw failure
         }
     }
 
@@ -86,9 +93,13 @@ package final class ClientUpstream: KeyUpstream {
         deadline: ContinuousClock.Instant
     ) async throws(UpstreamError) -> [UInt8] {
         do throws(ClientError) {
-            let answer = try await client.encrypt(
-                key: key, plaintext: plaintext, version: version, context: Self.dictionary(context),
-                timeout: try Self.left(until: deadline))
+            let client = self.client
+            let answer = try await client.confirmingRefusal(suspendingFor: Self.suspension) {
+                () async throws(ClientError) in
+                try await client.encrypt(
+                    key: key, plaintext: plaintext, version: version, context: Self.dictionary(context),
+                    timeout: try Self.left(until: deadline))
+            }
             guard answer.keyVersion == version else {
                 throw ClientError(.internalError, "a node encrypted with a version other than the requested one")
             }
@@ -105,10 +116,14 @@ package final class ClientUpstream: KeyUpstream {
             // The key is named, so that a ciphertext of another key that this identity may use is refused. A name
             // that is not the key's own may have stood for any key of its tenant, whose seeds must stay readable.
             let acceptsTenant = key != configuredName
-            let answer = try await client.decrypt(
-                ciphertext: ciphertext, context: Self.dictionary(context), key: acceptsTenant ? "" : configuredName,
-                placement: acceptsTenant ? CiphertextRoute.placement(ofKey: configuredName) ?? "" : "",
-                timeout: try Self.left(until: deadline))
+            let client = self.client
+            let answer = try await client.confirmingRefusal(suspendingFor: Self.suspension) {
+                () async throws(ClientError) in
+                try await client.decrypt(
+                    ciphertext: ciphertext, context: Self.dictionary(context), key: acceptsTenant ? "" : configuredName,
+                    placement: acceptsTenant ? CiphertextRoute.placement(ofKey: configuredName) ?? "" : "",
+                    timeout: try Self.left(until: deadline))
+            }
             let isOfTenant = answer.key.split(separator: "/").dropLast() == key.split(separator: "/").dropLast()
             guard isOfTenant || !acceptsTenant else {
                 throw ClientError(.ciphertextRejected, "the ciphertext is of another tenant")

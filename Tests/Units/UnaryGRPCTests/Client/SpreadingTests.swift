@@ -51,6 +51,34 @@ import Transport
         #expect(failovers.counted == 0)
     }
 
+    /// How many of these calls succeed.
+    private func encryptConfirming(_ times: Int, with client: FailoverClient) async -> Int {
+        var served = 0
+        for _ in 0..<times {
+            let answer = try? await client.confirmingRefusal(suspendingFor: .minutes(5)) {
+                () async throws(ClientError) in
+                try await client.encrypt(key: Self.key, plaintext: [1], timeout: .minutes(1))
+            }
+            if answer != nil { served += 1 }
+        }
+        return served
+    }
+
+    @Test func `a holder that has missed a new permission fails no call`() async throws {
+        federation.set(2, .denying)
+        let served = await encryptConfirming(60, with: try await connect(.region))
+        #expect(served == 60)
+        #expect(federation.keyCalls == [0, 60, 1, 0])
+    }
+
+    @Test func `a holder that has missed a revocation gets no call after the first refusal`() async throws {
+        federation.set(1, .denying)
+        let client = try await connect(.region)
+        _ = await encryptConfirming(60, with: client)
+        let served = await encryptConfirming(20, with: client)
+        #expect(served == 0)
+    }
+
     @Test func `all regions share the calls, but no node outside the placement does`() async throws {
         let calls = try await encrypt(150, with: connect(.all))
         #expect(calls[0] > 15 && calls[1] > 15 && calls[2] > 15)
