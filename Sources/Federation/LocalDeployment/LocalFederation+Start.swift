@@ -75,8 +75,9 @@ extension LocalFederation {
         _ node: FederationTopology.Node, daemon: String, environment: [String: String] = [:]
     ) throws(LocatedError) -> DetachedProcess {
         let host = LoopbackProbe.loopbackAddress(of: node.host) ?? node.host
-        let ports = [
-            ("peers", node.peerPort), ("callers", node.apiPort), ("metrics", node.metricsPort), ("HTTP", node.httpPort),
+        let ports: [(String, UInt16?)] = [
+            ("peers", node.listenPorts?.peer ?? node.peerPort), ("callers", node.listenPorts?.api ?? node.apiPort),
+            ("metrics", node.metricsPort), ("HTTP", node.httpPort),
         ]
         for case (let use, let port?) in ports where !LoopbackProbe.isFree(host: host, port: port) {
             throw LocatedError(

@@ -72,7 +72,7 @@ package final class ComplianceMonitor: Sendable {
     private func check(_ watch: inout Watch, timeLeft: inout Duration) {
         let runtime = watch.runtime
         // Old rows would look late in everything. Other alerts speak of a holder that is cut off.
-        guard let state = PlacementState(runtime.view), let age = runtime.age(now: monotonicNow()),
+        guard var state = PlacementState(runtime.view), let age = runtime.age(now: monotonicNow()),
             age / 1_000_000 <= state.record.placement.maxStaleness
         else { return }
         let now = core.wallClock()
@@ -85,6 +85,7 @@ package final class ComplianceMonitor: Sendable {
             // The scorer still learns of elections, and of holders that are away.
             anomalies.noteServed([], in: runtime)
         }
+        state.giveUpHolders(where: core.directory.state.isFenced(replica:))
         let found = state.findings(at: now)
         var failing = Set<Check>()
         for check in Check.continuous {

@@ -182,6 +182,7 @@ package final class ReportService: Sendable {
         state.backup = image.backupSettings
         state.escrows = image.escrows
         state.featureLevel = runtime.view.featureLevel
+        state.giveUpHolders(where: core.directory.state.isFenced(replica:))
         var source = ReportSource(state, now: core.wallClock())
         source.tenants = image.tenants
         source.policies = image.policies.policies

@@ -28,7 +28,10 @@ package struct TurnoverStatus: Sendable {
     package func awaited(by epoch: Epoch) -> [String] {
         if epoch.state == .retired { return epoch.wipes.filter { $0.confirmedAt == nil }.map(\.node) }
         let done = epoch.isNeeded ? epoch.receipts.map(\.replica) : epoch.rewrapConfirmations
-        return holders.filter { !done.contains($0.replica) }.map(\.node)
+        let open = holders.filter { !done.contains($0.replica) }
+        // The lost disk of a node that is back stays a holder until all voters are, and nobody can bring it back.
+        let present = open.filter { old in !holders.contains { $0.node == old.node && $0.replica > old.replica } }
+        return (present.isEmpty ? open : present).map(\.node)
     }
 }
 
@@ -90,9 +93,13 @@ package struct TurnoverService: Sendable {
                 $0.node == node && $0.incarnation == incarnation
             }
             guard let wipe else {
+                let advice =
+                    view.holders.contains(where: { $0.node == node })
+                    ? "; \(node) is still a holder: if it is permanently lost, first run `claviger node remove \(node) "
+                        + "--abandon \(node)`" : ""
                 throw KMSError(
                     reason: .notFound(.formerHolder),
-                    "there is no such former holder: see `claviger placement epochs \(placement)`")
+                    "there is no such former holder: see `claviger placement epochs \(placement)`" + advice)
             }
             return .attestWipe(replica: wipe.replica, by: context.principal)
         }

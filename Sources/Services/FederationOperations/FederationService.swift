@@ -168,7 +168,13 @@ package final class FederationService: Sendable {
             do throws(ClusterError) {
                 try await self.core.cluster.transferLeadership(of: GroupID(group), to: target.map { ReplicaID($0) })
             } catch {
-                throw KMSError(error, wasProposed: false)
+                var failure = KMSError(error, wasProposed: false)
+                if case .refused = error, let target, let row = self.directory.group(group),
+                    row.nonVoters.contains(target)
+                {
+                    failure.message = "\(node) is a non-voter of placement \(row.placement), and cannot lead it"
+                }
+                throw failure
             }
         }
     }

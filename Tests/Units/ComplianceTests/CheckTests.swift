@@ -55,6 +55,11 @@ struct CheckTests {
         #expect([beside, instead, abroad] == [[], [.tooFewHolders], [.holderOutside]])
     }
 
+    @Test func `a fenced holder does not count, and its disk is not wiped`() throws {
+        let found = try failing { state in state.giveUpHolders { replica in replica == 3 } }
+        #expect(found == [.tooFewHolders, .formerHolderNotWiped])
+    }
+
     @Test func `a key is overdue only when nodes have had time to rotate it`() throws {
         var key = try Sample.key("acme/a", 1, days: 1)
         let (daily, late) = (RotationPolicy(age: UInt64(Sample.day)), Sample.now + Milliseconds.hour)

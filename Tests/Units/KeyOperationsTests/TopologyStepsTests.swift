@@ -153,6 +153,17 @@ struct TopologyStepsTests {
         [.setGroupHolders(id: 2, voters: replicas(voters), nonVoters: replicas(nonVoters))]
     }
 
+    @Test("Dropping a non-voter is a removal, and promoting one is neither that nor a copy") func nonVoterDropped()
+        throws
+    {
+        let dropped = try steps(from: try directory(nonVoters: [4]), to: Self.file(nonVoters: ""))
+        let promoted = try steps(from: try directory(nonVoters: [4]), to: Self.file(nonVoters: "n1"))
+        let copies = promoted.steps.map(\.text).filter { $0.hasSuffix("as learners") }
+        #expect(dropped.removals == ["remove non-voter n4 from placement eu"])
+        #expect(promoted.removals.isEmpty)
+        #expect(copies.isEmpty)
+    }
+
     @Test("A non-voter is added at feature level 5, and the plan ends when it has the keys") func nonVoterAdded() throws
     {
         let early = try steps(from: try directory(nonVoters: [], level: 4), to: Self.file(nonVoters: "n4"))

@@ -5,12 +5,21 @@ import Verification
 @Suite("Non-voters in diagnoses and drills")
 struct NonVoterJudgementTests {
     /// Nodes n0 to n2 vote, and n3 and n4 do not.
-    private func quorumFindings(down: Set<String>) -> [String] {
+    private func sample(down: Set<String>) -> SampleFederation {
         let voters = ["n0", "n1", "n2"]
         var federation = SampleFederation(["a", "b", "c", "d", "e"], down: down)
         federation.groups = [FederationHealth.Group(id: 2, placement: "eu", holders: voters, nonVoters: ["n3", "n4"])]
         for index in 0..<5 { federation.changeReplicas(of: index) { $0.voters = voters } }
-        return federation.findings().filter { $0.check == .quorum }.map { "\($0.severity) \($0.text)" }
+        return federation
+    }
+
+    private func quorumFindings(down: Set<String>) -> [String] {
+        sample(down: down).findings().filter { $0.check == .quorum }.map { "\($0.severity) \($0.text)" }
+    }
+
+    @Test func `a lost non-voter needs no successor`() {
+        #expect(sample(down: ["n4"]).advice(.node, "n4").hasSuffix("claviger node remove n4 --abandon n4"))
+        #expect(sample(down: ["n2"]).advice(.node, "n2").hasSuffix("replace n2 --with NEW --abandon n2"))
     }
 
     @Test func `absent non-voters cost no margin, and the doctor says what waits for them`() {

@@ -32,8 +32,10 @@ struct RecoveryAdvice {
         let hasLostItsVote = groups.contains { $0.group.holders.contains(node.name) && !$0.voters.contains(node.name) }
         let disk =
             hasLostItsVote ? ". If a recovery gave the node up, set its old disk aside and give it an empty one" : ""
-        let replace = "claviger node replace \(node.name) --with NEW --abandon \(node.name)"
-        return "\(start)\(disk). If the node is permanently lost, run: \(replace)"
+        let isNonVoter = groups.contains { $0.group.nonVoters.contains(node.name) }
+        let needsSuccessor = !isNonVoter || hasLostItsVote || groups.contains { $0.voters.contains(node.name) }
+        let change = needsSuccessor ? "replace \(node.name) --with NEW" : "remove \(node.name)"
+        return "\(start)\(disk). If the node is permanently lost, run: claviger node \(change) --abandon \(node.name)"
     }
 
     /// For a node that is fenced or turned away; nil for others.

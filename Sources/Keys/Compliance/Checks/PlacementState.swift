@@ -17,6 +17,16 @@ package struct PlacementState: Sendable {
 
     package init(_ record: PlacementRecord) { self.record = record }
 
+    /// Makes former holders of those whose disks are given up. The rows keep them until others have replaced them, but
+    /// they will never vote again.
+    package mutating func giveUpHolders(where isFenced: (UInt64) -> Bool) {
+        for holder in holders where isFenced(holder.replica) {
+            let wipe = Wipe(replica: holder.replica, node: holder.node, region: holder.region)
+            lifecycle.formerHolders.append(FormerHolder(wipe, oldestEpoch: EpochNumber(0)))
+        }
+        holders.removeAll { isFenced($0.replica) }
+    }
+
     var rule: Placement { record.placement }
     var voters: [Holder] { record.voters(among: holders) }
     var nonVoters: [Holder] { record.nonVoters(among: holders) }

@@ -126,7 +126,13 @@ struct PlacementRow: Encodable {
     private var voters: [String] { holders.filter { !nonVoters.contains($0) } }
 
     private var labelledHolders: [String] {
-        voters + nonVoters.map { "\($0) (non-voter\(holders.contains($0) ? "" : " without keys"))" }
+        voters + nonVoters.map { "\($0) (\(role(ofNonVoter: $0)))" }
+    }
+
+    /// A non-voter leads after it has recovered the placement, and before it has handed a former vote on.
+    private func role(ofNonVoter node: String) -> String {
+        if node == leader { return "non-voter that votes for now" }
+        return holders.contains(node) ? "non-voter" : "non-voter without keys"
     }
 
     /// A placement that lacks voters, as after a recovery, does not meet its goal.

@@ -213,14 +213,19 @@ package struct TopologySteps: Sendable {
         let difference = "placements.\(placement) replicas at: [\(names(present))] -> [\(names(nodes))]"
         if areVotersNew, !reconfigure("~", difference) { return }
         if areNonVotersNew, !reconfigure(nonVotersOf: placement, from: group.nonVoterNodes, to: nonVoters) { return }
+        for node in group.nonVoterNodes where !(nodes + nonVoters).contains(node) {
+            let removal = "remove non-voter \(name(node)) from placement \(placement)"
+            removals.append(removal)
+        }
         if areVotersNew || areNonVotersNew { assign(group, to: nodes, nonVoters: nonVoters) }
         let held = group.isSettled ? present : group.previous.map { ReplicaID($0).node }
         let joining = nodes.filter { !held.contains($0) }
         let leaving = (group.holderNodes + group.departures.filter { $0.state == .leaving }.map(\.node)).filter {
             !(nodes + nonVoters).contains($0)
         }
-        if !joining.isEmpty {
-            add(.awaitMoves, "placement \(placement): copy rows and epoch keys to \(names(joining)), as learners")
+        let copying = joining.filter { !group.nonVoterNodes.contains($0) }
+        if !copying.isEmpty {
+            add(.awaitMoves, "placement \(placement): copy rows and epoch keys to \(names(copying)), as learners")
         }
         if !joining.isEmpty || (present + held).contains(where: { !nodes.contains($0) }) {
             add(.awaitMoves, "placement \(placement): change the voters to \(names(nodes))")
