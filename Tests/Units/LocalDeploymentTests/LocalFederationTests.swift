@@ -13,7 +13,7 @@ final class FakeFederation {
     let federation: LocalFederation
     var nodes: [FederationTopology.Node] { federation.topology.nodes }
 
-    init(basePort: Int, isPrepared: Bool = true) throws {
+    init(basePort: Int, isPrepared: Bool = true, firstNodeFields: String = "") throws {
         scratch = try TemporaryFolder()
         let places = { (first: Int) in
             let port = basePort + first
@@ -26,7 +26,7 @@ final class FakeFederation {
             regions:
               here: {cloud: own, jurisdictions: [EU]}
             nodes:
-              - {name: n1, number: 1, region: here, host: 127.0.0.1, \(places(0))}
+              - {name: n1, number: 1, region: here, host: 127.0.0.1, \(places(0))\(firstNodeFields)}
               - {name: n2, number: 2, region: here, host: localhost, \(places(3))}
               - {name: n3, number: 3, region: here, host: 127.0.0.2, \(places(0))}
             placements:
@@ -245,6 +245,16 @@ struct LocalFederationTests {
                 "node n1", "port \(listener.port) of 127.0.0.1, meant for peers, is in use by another program")
         ) { try crowded.federation.start([crowded.nodes[0]], daemon: daemon) }
         #expect(!crowded.federation.process(of: crowded.nodes[0]).wasStarted)
+    }
+
+    @Test func `with listenPorts, those are the ports that must be free`() throws {
+        let listener = try LoopbackListener(reply: "")
+        let fields = ", listenPorts: {peer: \(listener.port), api: 27499}"
+        let fake = try FakeFederation(basePort: 27490, firstNodeFields: fields)
+        let daemon = try fake.daemon(FakeFederation.patient)
+        let expected = LocatedError(
+            "node n1", "port \(listener.port) of 127.0.0.1, meant for peers, is in use by another program")
+        #expect(throws: expected) { try fake.federation.start([fake.nodes[0]], daemon: daemon) }
     }
 
     @Test func `a pid that belongs to another program now is not taken for the node`() throws {

@@ -33,7 +33,7 @@ struct RecoveryAdvice {
         let disk =
             hasLostItsVote ? ". If a recovery gave the node up, set its old disk aside and give it an empty one" : ""
         let isNonVoter = groups.contains { $0.group.nonVoters.contains(node.name) }
-        let needsSuccessor = !isNonVoter || hasLostItsVote || groups.contains { $0.voters.contains(node.name) }
+        let needsSuccessor = !isNonVoter || groups.contains { $0.voters.contains(node.name) }
         let change = needsSuccessor ? "replace \(node.name) --with NEW" : "remove \(node.name)"
         return "\(start)\(disk). If the node is permanently lost, run: claviger node \(change) --abandon \(node.name)"
     }

@@ -18,7 +18,7 @@ package struct EpochRoom: Sendable {
         let reserve = kept <= EpochStep.maximumWaiting + 1 ? 0 : capacity / (replacesTenantKeys ? 8 : 4)
         guard stored >= capacity - reserve else { return }
         throw KMSError(
-            .internalError,
+            .quotaExceeded,
             "no epoch can begin: this node stores \(stored) of at most \(capacity) epoch keys, \(kept) of them for "
                 + "this placement; bring back or remove the holders that `claviger placement epochs` waits for")
     }
