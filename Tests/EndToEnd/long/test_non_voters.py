@@ -1,5 +1,6 @@
 """Holders without a vote on real nodes: joining, absence, removal, and recoveries that involve them."""
 
+import json
 import shutil
 from pathlib import Path
 
@@ -166,6 +167,31 @@ def test_a_non_voter_is_the_only_survivor(site):
         assert opens_at(site, node, KEY, ciphertext)
         assert opens_at(site, node, LATER, later)
     turn_over(site)
+
+
+def test_a_redo_leaves_out_old_calls_that_timed_out(site):
+    ciphertext = create_key(site)
+    site.claviger("key", "disable", KEY)
+    site.claviger("key", "enable", KEY)
+    assert opens_at(site, SOUTH, LATER, create_key(site, LATER))
+    found = site.claviger("audit", "search", "eu", "--action", "disableKey", "--format", "json").text
+    records = [json.loads(line) for line in found.splitlines()]
+    timed_out = {name: value for name, value in records[0].items() if name != "change"} | {"outcome": "outcomeUnknown"}
+    never_made = timed_out | {"timeNanoseconds": str(int(timed_out["timeNanoseconds"]) - 3600 * 10**9)}
+    file = site.folder / "records.jsonl"
+    file.write_text("".join(json.dumps(line) + "\n" for line in [never_made, timed_out, *records]), encoding="utf-8")
+
+    # After a restart without a quorum, the survivor does not know when its state was last confirmed.
+    lose(site, *VOTERS)
+    site.kill(SOUTH)
+    launch(site, SOUTH)
+    insist(site, "placement", "recover", "--directory", "--yes")
+    launch(site, *VOTERS)
+    await_roles(site, "directory")
+    recovered = insist(site, "placement", "recover", "eu", "--yes", "--redo", "--audit", str(file))
+
+    assert "disableKey" not in recovered.text + recovered.stderr
+    assert opens_at(site, SOUTH, KEY, ciphertext)
 
 
 def test_a_log_whose_epoch_key_is_lost_is_not_taken(site):

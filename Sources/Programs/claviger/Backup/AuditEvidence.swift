@@ -59,7 +59,18 @@ struct AuditEvidence {
 
     /// The placement's writes, each once, oldest first.
     var writes: [AuditLine] {
-        placementWrites.values.sorted {
+        var all = placementWrites.values.filter { $0.change != nil }
+        var places: [Int64: [Int]] = [:]
+        for (place, line) in all.enumerated() { places[line.nanoseconds, default: []].append(place) }
+        // A call that timed out has a record without an entry, beside the one inside its entry if that was committed.
+        for line in placementWrites.values where line.change == nil {
+            guard let place = places[line.nanoseconds]?.first(where: { all[$0].isOfSameCall(as: line) }) else {
+                all.append(line)
+                continue
+            }
+            if all[place].effect.isEmpty { all[place].effect = line.effect }
+        }
+        return all.sorted {
             ($0.nanoseconds, $0.change?.index ?? 0) < ($1.nanoseconds, $1.change?.index ?? 0)
         }
     }
@@ -157,6 +168,15 @@ struct AuditEvidence {
     }
 
     fileprivate static func text(_ time: Int64) -> String { Timestamp.text(time) ?? "an unknown time" }
+}
+
+extension AuditLine {
+    /// For two records of the same time. Different effects may be different writes of one call.
+    fileprivate func isOfSameCall(as other: AuditLine) -> Bool {
+        let isSameEffect = effect.isEmpty || other.effect.isEmpty || effect == other.effect
+        return isSameEffect && action == other.action && principal == other.principal && tenant == other.tenant
+            && keyName == other.keyName
+    }
 }
 
 extension AuditEvidence.Log {

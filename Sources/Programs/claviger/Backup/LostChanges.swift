@@ -88,6 +88,9 @@ extension AuditEvidence {
         let isEarlier = { (line: AuditLine) in line.isWithin(origin) && (origin.time == 0 || line.time <= origin.time) }
         let historyStart = restores.last(where: isEarlier)?.time ?? .min
         let nextHistoryStart = restores.first { !isEarlier($0) && $0.time > max(origin.time, historyStart) }?.time
+        // A write that timed out long before an entry of the kept log is in that log, or was never made.
+        let lastKept = writes.last { $0.isWithin(origin) && $0.change?.term != 0 && !Self.isInFuture($0.time) }
+        let settledBefore = lastKept.map { $0.time - Self.clockTolerance } ?? Int64.min
         var lost: [(line: AuditLine, isUncertain: Bool)] = []
         for line in writes where line.time >= historyStart && line.isListed {
             guard !line.isNegligible(inRecovery: origin.isRecovery) else { continue }
@@ -100,7 +103,7 @@ extension AuditEvidence {
             } else if line.isWithin(origin) {
                 // A later history, whose restore is not in the files, counts its entries anew.
                 if isDatedLater, line.time - origin.time > Self.clockTolerance { lost.append((line, true)) }
-            } else if isDatedLater || origin.time == 0 && line.change == nil {
+            } else if isDatedLater || origin.time == 0 && line.change == nil && line.time >= settledBefore {
                 lost.append((line, false))
             }
         }
