@@ -124,10 +124,14 @@ struct GroupFounder: Sendable {
         for replica in replicas(of: runtime) where replica != own {
             let node = core.directory.state.node(replica: replica)?.name ?? ""
             guard let log = await LogReport.ask(ReplicaID(replica), about: runtime.group, from: core) else {
+                let isNonVoter = core.directory.state.group(runtime.group.rawValue)?.nonVoters.contains(replica) == true
+                let advice =
+                    isNonVoter
+                    ? ". That command also gives up a non-voter that is permanently lost, without a start" : ""
                 throw KMSError(
                     reason: .nodeUnreachable,
                     "node \(node) has not confirmed that its replica is empty: start the node, and if it has lost "
-                        + "its disk, run `claviger node rejoin \(node)`")
+                        + "its disk, run `claviger node rejoin \(node)`" + advice)
             }
             if log.isFounding, yieldsToFounders { throw Self.busy(node) }
             if log.last != .zero { survivors.append((node, log)) }
