@@ -8,6 +8,14 @@ import Verification
         #expect(!advice.contains { $0.contains("--abandon") || $0.contains("node replace") })
     }
 
+    @Test("A quarantined replica rejoins") func quarantine() {
+        var federation = SampleFederation()
+        federation.changeReplicas(of: 2) { $0.stopped = "this replica is quarantined: its log is shorter" }
+        let advice = federation.findings().compactMap(\.advice)
+        let rejoins = advice.contains { $0.hasSuffix("'claviger node rejoin n2'") }
+        #expect(rejoins)
+    }
+
     @Test("The directory is recovered before a placement") func directoryFirst() {
         let lost = SampleFederation(down: ["n1", "n2"], withDirectory: true)
         #expect(lost.advice(.quorum, "directory").hasSuffix("'claviger placement recover --directory'"))

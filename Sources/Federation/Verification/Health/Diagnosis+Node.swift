@@ -67,7 +67,13 @@ extension Diagnosis {
         }
         for replica in node.replicas {
             guard let complaint = Self.complaint(about: replica) else { continue }
-            add(.warning, .node, node.name, complaint, advice: Self.readLog, placement: replica.placement)
+            let rejoin =
+                "the store may have been rolled back, and may have wiped epoch keys again. If all groups have a "
+                + "majority, stop the node, remove 'store' from its data directory, start it, and run "
+                + "'claviger node rejoin \(node.name)'"
+            let isQuarantined = replica.stopped?.hasPrefix("this replica is quarantined") == true
+            let advice = isQuarantined ? rejoin : Self.readLog
+            add(.warning, .node, node.name, complaint, advice: advice, placement: replica.placement)
         }
         let refusesSome = node.placements.contains { if case .refuses = $0.service { true } else { false } }
         guard findings.count == before, node.standing == .member else { return }
