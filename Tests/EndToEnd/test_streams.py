@@ -299,7 +299,25 @@ def test_too_large_an_input_names_the_limit(site: Site, command: list[str], size
 
 
 def test_reencrypt_says_how_to_move_a_stream(site: Site) -> None:
-    assert "claviger decrypt < OLD | claviger encrypt" in site.refusal("reencrypt", KEY, stdin=site.stream)
+    advice = site.refusal("reencrypt", KEY, stdin=site.stream)
+    assert "claviger decrypt < OLD | claviger encrypt" in advice and "--associated-data to both" in advice
+
+
+def test_associated_data_keeps_its_exact_bytes(site: Site) -> None:
+    stream = site.run("encrypt", KEY, "--stream", "--associated-data-hex", "ff01", stdin=b"order").stdout
+    assert site.run("decrypt", "--associated-data-hex", "FF01", stdin=stream).stdout == b"order"
+    assert "ciphertextRejected" in site.refusal("decrypt", "--associated-data-hex", "fe01", stdin=stream)
+    text = site.run("encrypt", KEY, "--stream", "--associated-data", "\u00e9", stdin=b"order").stdout
+    assert site.run("decrypt", "--associated-data-hex", "c3a9", stdin=text).stdout == b"order"
+    wrong = [
+        r"--associated-data=$'\xff\x01'",
+        "--associated-data-hex f",
+        "--associated-data a --associated-data-hex 61",
+    ]
+    for options in wrong:
+        result = site.shell(f"claviger decrypt {options}", stdin=stream)
+        assert (result.code, result.stdout) == (2, b""), result.stderr
+    assert "omit --associated-data" in site.refusal("decrypt", "--associated-data", "a", stdin=b"CLVG")
 
 
 @pytest.fixture(scope="module")

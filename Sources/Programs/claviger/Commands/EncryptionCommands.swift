@@ -17,11 +17,10 @@ extension CryptoCommands {
         @Flag(help: "Encrypts input of any size on this machine, under a new data key.")
         var stream = false
 
-        @Option(help: ArgumentHelp("With --stream: a text that decrypt must bring again.", valueName: "text"))
-        var associatedData: String?
+        @OptionGroup var binding: AssociatedDataOptions
 
         func validate() throws {
-            if associatedData != nil, !stream {
+            if binding.isGiven, !stream {
                 throw ValidationError("--associated-data requires --stream; bind other ciphertexts with --context")
             }
             if stream, rsa.oaep {
@@ -52,7 +51,7 @@ extension CryptoCommands {
             }
             let cipher = try StreamCipher(
                 encryptingWith: dataKey.plaintext, wrappedDataKey: Array(dataKey.ciphertext),
-                associatedData: Array((associatedData ?? "").utf8))
+                associatedData: binding.bytes())
             try output.deliverStream(by: cipher, activity: "encrypting")
         }
     }
@@ -60,7 +59,10 @@ extension CryptoCommands {
     struct Decrypt: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             abstract: "Decrypts standard input to standard output. Both are raw bytes.",
-            discussion: "The command detects the output of 'encrypt --stream' and of a cache automatically.")
+            discussion: """
+                The command detects the output of 'encrypt --stream' and of a cache automatically. --version is only \
+                for --oaep, because other ciphertexts name their own version.
+                """)
 
         @OptionGroup var federation: FederationOptions
 
@@ -78,12 +80,11 @@ extension CryptoCommands {
         @Flag(help: "Refuses input that is not from 'encrypt --stream'.")
         var stream = false
 
-        @Option(help: ArgumentHelp("The associated data of a stream or of a sealed message.", valueName: "text"))
-        var associatedData: String?
+        @OptionGroup var binding: AssociatedDataOptions
 
         func validate() throws {
             if rsa.oaep, name == nil { throw ValidationError("--oaep requires the key's name") }
-            if rsa.oaep, associatedData != nil {
+            if rsa.oaep, binding.isGiven {
                 throw ValidationError("--associated-data is for streams, so it cannot be combined with --oaep")
             }
             if !rsa.oaep, use.version != nil {
@@ -99,7 +100,11 @@ extension CryptoCommands {
             if rsa.oaep { return try output.deliver(await decrypt(Input.oaepCiphertext())) }
             switch try Input.ciphertextOrStream() {
             case .ciphertext(let ciphertext):
-                if stream || associatedData != nil { throw ClientError(StreamError.notAStream) }
+                if stream || binding.isGiven {
+                    let option = stream ? "--stream" : "--associated-data"
+                    throw ClientError(
+                        .ciphertextRejected, "\(StreamError.notAStream); omit \(option) for other ciphertexts")
+                }
                 try output.deliver(await decrypt(ciphertext))
             case .stream(let header):
                 try output.requireFitForStream()
@@ -132,9 +137,9 @@ extension CryptoCommands {
             }
         }
 
-        private func cipher(for header: StreamHeader, dataKey: Data) throws(ClientError) -> StreamCipher {
-            do {
-                let bound = Array((associatedData ?? "").utf8)
+        private func cipher(for header: StreamHeader, dataKey: Data) throws -> StreamCipher {
+            let bound = try binding.bytes()
+            do throws(StreamError) {
                 return try StreamCipher(decrypting: header, dataKey: dataKey, associatedData: bound)
             } catch {
                 throw ClientError(error)

@@ -68,7 +68,8 @@ extension Input {
     static func ciphertextToReencrypt() throws -> [UInt8] {
         guard case .ciphertext(let bytes) = try ciphertextOrStream() else {
             throw CommandFailure(
-                "standard input is from 'encrypt --stream', which a node cannot re-encrypt; use: set -o pipefail; "
+                "standard input is from 'encrypt --stream' or a cache, which a node cannot re-encrypt. Give any "
+                    + "--context and --associated-data to both of these commands: set -o pipefail; "
                     + "claviger decrypt < OLD | claviger encrypt KEY --stream --out NEW")
         }
         return bytes
