@@ -35,7 +35,9 @@ final class ServerConnection: ChannelInboundHandler {
     private var reader: HTTP2FrameReader
     /// No frame is taken any more.
     private(set) var isGivenUp = false
-    private var bufferedBytes = 0
+    private var bufferedBytes = 0 {
+        didSet { configuration.bufferBudget?.add(bufferedBytes - oldValue) }
+    }
 
     init(
         loop: UnaryLoop, peer: UnaryPeer, configuration: UnaryServerConfiguration, methods: MethodTable,
@@ -85,6 +87,7 @@ final class ServerConnection: ChannelInboundHandler {
         endLifetime()
         let open = calls.values
         calls.removeAll()
+        bufferedBytes = 0
         endBacklog()
         for call in open { call.cancel() }
         onClose()
@@ -200,7 +203,11 @@ final class ServerConnection: ChannelInboundHandler {
         bufferedBytes += call.assembler.count - held
         if let status { return refuse(call, status, isEnded: isLast) }
         if isLast { return complete(call) }
-        if bufferedBytes > configuration.maximumBufferedBytes { refuse(call, Self.bufferFull, isEnded: false) }
+        if isBufferFull { refuse(call, Self.bufferFull, isEnded: false) }
+    }
+
+    private var isBufferFull: Bool {
+        bufferedBytes > configuration.maximumBufferedBytes || configuration.bufferBudget?.isExceeded == true
     }
 
     private static let bufferFull = GRPCStatus(.resourceExhausted, "too many unfinished requests", wasProcessed: false)
@@ -208,9 +215,7 @@ final class ServerConnection: ChannelInboundHandler {
     /// Takes a call whose request has ended.
     func complete(_ call: UnaryCall) {
         guard isPaused || !backlog.deferred.isEmpty else { return dispatch(call) }
-        guard bufferedBytes <= configuration.maximumBufferedBytes else {
-            return refuse(call, Self.bufferFull, isEnded: true)
-        }
+        guard !isBufferFull else { return refuse(call, Self.bufferFull, isEnded: true) }
         deferCall(call)
     }
 

@@ -16,6 +16,8 @@ package struct UnaryServerConfiguration: Sendable {
     package var maximumReplyBytes = 4 << 20
     /// Incomplete request bytes held for one connection.
     package var maximumBufferedBytes = 16 << 20
+    /// Bounds those bytes over all connections, for a server with little memory.
+    package var bufferBudget: ByteBudget?
     /// Metadata of one call, as HTTP/2 counts it. A call with more fails alone.
     package var maximumHeaderListBytes = 16 << 10
     package var heldReplies = HeldReplyLimits()

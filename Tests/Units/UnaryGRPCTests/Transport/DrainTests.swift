@@ -142,4 +142,26 @@ import UnaryGRPC
         peer.send(RawFrames.frame(.data, flags: RawFrames.endStream, stream: 101, [6, 7, 8, 9, 10]))
         #expect(await eventually { peer.answered == [101] })
     }
+
+    @Test func `unfinished requests share one budget, and a closed connection gives its part back`() async throws {
+        let budget = ByteBudget(limit: 1500)
+        let test = try await SocketServer { $0.bufferBudget = budget }
+        let head = RawFrames.request("/test.Echo/Echo")
+        let prefix: [UInt8] = [0, 0, 0, 16, 0]
+        let opening = RawFrames.frame(.headers, flags: RawFrames.endHeaders, stream: 1, head)
+        let unfinished = opening + RawFrames.frame(.data, stream: 1, prefix + [UInt8](repeating: 1, count: 995))
+        let first = try await RawPeer(test.path)
+        first.send(unfinished + RawFrames.call("/test.Echo/Echo", stream: 3))
+        try await eventually("the first request is held") { first.answered == [3] }
+
+        let second = try await RawPeer(test.path)
+        second.send(unfinished + RawFrames.call("/test.Echo/Echo", stream: 3))
+        try await eventually("a whole request is served") { second.answered == [3] }
+        let isFirstRefused = first.frames.contains { $0.stream == 1 }
+        let isSecondRefused = second.frames.contains { $0.stream == 1 }
+        #expect(!isFirstRefused && isSecondRefused)
+
+        await first.close()
+        try await eventually("the whole budget is free") { budget.reserve(1500) }
+    }
 }
