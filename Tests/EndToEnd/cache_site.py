@@ -6,13 +6,19 @@ import sys
 from pathlib import Path
 from typing import Any
 
-from grpc_calls import Answer, grpc, issue_identity, methods
+from grpc_calls import Answer, Method, grpc, issue_identity, methods
 
 from local_federation import ROOT, Federation, Server
 from local_federation.waiting import PATIENCE_SECONDS
 
 PROTOS = ROOT / "Sources/Protocols/CacheSidecar/Protos"
 OPERATING = ["use", "manage", "destroy", "read", "setCachePolicy"]
+
+
+def cache_method(name: str) -> Method:
+    if str(PROTOS) not in sys.path:
+        sys.path.append(str(PROTOS))
+    return methods(("cache_service.proto",))[name]
 
 
 class Sidecar:
@@ -48,9 +54,7 @@ class Sidecar:
 
     def call(self, name: str, request: dict[str, Any] | bytes, *, trace: str = "") -> Answer:
         """Sends a request of these fields, or these very bytes."""
-        if str(PROTOS) not in sys.path:
-            sys.path.append(str(PROTOS))
-        method = methods(("cache_service.proto",))[name]
+        method = cache_method(name)
         body = request if isinstance(request, bytes) else method.request(**request).SerializeToString()
         metadata = [("traceparent", trace)] if trace else []
         with grpc.insecure_channel(f"unix://{self.socket}") as channel:

@@ -212,6 +212,7 @@ def test_the_sidecar_refuses_wrong_requests_and_goes_on(key, start_sidecar):
         ("Seal", {"key": key, "plaintext": bytes((1 << 20) + 1)}, "invalidRequest"),
         ("Seal", {"key": key, "associated_data": bytes((64 << 10) + 1)}, "invalidRequest"),
         ("Seal", {"key": key, "context": BERLIN * 2}, "invalidRequest"),
+        ("Seal", {"key": key, "context": [{"name": "shop", "value": "b" * 20_000}]}, "invalidRequest"),
         ("Seal", b"\xff", "invalidRequest"),
         ("Seal", bytes([10, len(key)]) + key.encode() + b"\x4a\x01x", "invalidRequest"),
         ("Open", {}, "ciphertextRejected"),

@@ -48,6 +48,13 @@ class Server:
 
         wait_for(f"{name} is ready", probe)
 
+    def peak_memory(self) -> int:
+        """Returns the most bytes that the running program has had in memory."""
+        if self._process is None:
+            raise RunError(f"{Path(self._command[0]).name} does not run.")
+        status = Path(f"/proc/{self._process.pid}/status").read_text()
+        return int(status.partition("VmHWM:")[2].split()[0]) << 10
+
     def send_signal(self, number: int) -> None:
         """Nothing happens if the program does not run."""
         if self._process is not None:

@@ -38,6 +38,12 @@ package struct CacheEntries<ID: Hashable & Sendable, Secret: Sendable>: Sendable
 
     package var count: Int { entries.count }
 
+    /// The secrets of all entries, in no order.
+    package var secrets: [Secret] { entries.values.map(\.secret) }
+
+    /// Looks at an entry without using it. It may be past its bounds.
+    package func secret(of id: ID) -> Secret? { entries[id]?.secret }
+
     /// Counts one message. Nil if there is no entry within its bounds.
     package mutating func use(_ id: ID, at now: UInt64) -> Use? {
         guard let place = entries.index(forKey: id) else { return nil }
@@ -92,19 +98,39 @@ package struct CacheEntries<ID: Hashable & Sendable, Secret: Sendable>: Sendable
     /// Forgets all entries.
     package mutating func removeAll() { entries = [:] }
 
+    /// Forgets the entries that `isDropped` chooses.
+    package mutating func removeAll(where isDropped: (ID, Secret) -> Bool) {
+        removeEntries { id, entry in isDropped(id, entry.secret) }
+    }
+
     /// Forgets the entries that are past their age, although nobody has asked for them.
     package mutating func removeExpired(at now: UInt64) {
         guard now >= earliestExpiry else { return }
-        entries = entries.filter { $0.value.isUsable(at: now) }
-        earliestExpiry = entries.values.map(\.grant.expiresAt).min() ?? .max
+        removeEntries { _, entry in !entry.isUsable(at: now) }
     }
 
-    /// Drops the eighth that was used longest ago, so that a full cache does not sort for each new entry.
+    /// Frees an eighth of the cache, so that a full cache is not searched for each new entry.
     private mutating func makeRoom(at now: UInt64) {
         removeExpired(at: now)
-        guard entries.count >= capacity else { return }
-        let newestDropped = entries.values.map(\.lastUse).sorted()[entries.count / 8]
-        entries = entries.filter { $0.value.lastUse > newestDropped }
+        let surplus = entries.count - (capacity - capacity / 8 - 1)
+        guard surplus > 0 else { return }
+        let newestDropped = entries.values.map(\.lastUse).sorted()[surplus - 1]
+        removeEntries { _, entry in entry.lastUse <= newestDropped }
+    }
+
+    /// IDs are long and all messages wait meanwhile, so the entries that stay are not hashed again.
+    private mutating func removeEntries(where isDropped: (ID, Entry) -> Bool) {
+        var dropped: [ID] = []
+        var earliest = UInt64.max
+        for (id, entry) in entries {
+            if isDropped(id, entry) {
+                dropped.append(id)
+            } else {
+                earliest = min(earliest, entry.grant.expiresAt)
+            }
+        }
+        for id in dropped { entries[id] = nil }
+        earliestExpiry = earliest
     }
 
     /// Rounds up, and cannot overflow.

@@ -6,7 +6,7 @@ package import FoundationEssentials
 package struct MessageKey: Sendable {
     /// The library overwrites it when the last copy is gone.
     private let dataKey: SymmetricKey
-    private let wrappedDataKey: [UInt8]
+    package let wrappedDataKey: [UInt8]
 
     package init(dataKey: Data, wrappedDataKey: [UInt8]) throws(StreamError) {
         guard dataKey.count == StreamCipher.keySize else { throw .invalidDataKey }

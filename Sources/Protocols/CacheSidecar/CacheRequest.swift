@@ -14,6 +14,10 @@ package enum CacheMethod: String, CaseIterable, Sendable {
 package struct CacheRequest: Sendable {
     package static let maximumPlaintextBytes = 1 << 20
     package static let maximumAssociatedBytes = 64 << 10
+    /// Of the key's name and the context together, with `entryOverhead` for each entry. It is more than any node
+    /// accepts, and bounds what a call of a node keeps after its caller has given up.
+    private static let maximumNamingBytes = 16 << 10
+    private static let entryOverhead = 32
     /// Leaves room for the header and the tags of the longest message, and for the key's name and the context.
     package static let maximumBytes = maximumPlaintextBytes + maximumAssociatedBytes + (64 << 10)
 
@@ -49,6 +53,11 @@ package struct CacheRequest: Sendable {
         guard associatedData.count <= Self.maximumAssociatedBytes else {
             throw ClientError(
                 .invalidRequest, "associated data has at most \(Self.maximumAssociatedBytes) bytes; pass its hash")
+        }
+        var namingBytes = key.utf8.count
+        for entry in entries { namingBytes += entry.name.utf8.count + entry.value.utf8.count + Self.entryOverhead }
+        guard namingBytes <= Self.maximumNamingBytes else {
+            throw ClientError(.invalidRequest, "the key's name or the context is longer than a node accepts")
         }
         var context: [String: String] = [:]
         for entry in entries { context[entry.name] = entry.value }

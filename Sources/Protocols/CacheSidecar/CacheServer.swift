@@ -27,8 +27,10 @@ package final class CacheServer: Sendable {
         package init(socket: UnixSocketOptions) { self.socket = socket }
     }
 
-    /// The calls that may run or wait for a node at a time, over all connections.
-    private static let concurrentCalls = 1024
+    /// The requests that are still arriving, and the replies that are not read yet, over all connections. Buffers can
+    /// be twice as large as their contents. With `CacheService.waitingBytes`, that fits the manifest's 512 MiB.
+    private static let arrivingBytes = 48 << 20
+    private static let unreadBytes = 96 << 20
     /// Descriptors for the connections to nodes, for the metrics port, and for files.
     private static let reservedDescriptors = 192
 
@@ -40,17 +42,22 @@ package final class CacheServer: Sendable {
     /// - Parameter descriptors: how many files the process may have open.
     package init(_ settings: Settings, client: FailoverClient, descriptors: Int, logger: Logger) {
         let registry = MetricsRegistry()
-        let cache = DataKeyCache(source: FederationDataKeys(client: client), capacity: settings.capacity)
+        let cache = DataKeyCache(
+            source: FederationDataKeys(client: client), capacity: settings.capacity,
+            maximumCalls: CacheService.waitingCalls)
         let service = CacheService(
             cache: cache, allowedUsers: settings.allowedUsers, metrics: SidecarMetrics(of: cache, in: registry),
             logger: logger)
         var limits = UnaryServerConfiguration()
         limits.maximumMessageBytes = CacheRequest.maximumBytes
+        // A client with one connection must have streams left for hits while its misses wait.
+        limits.maximumStreams = 2 * CacheService.waitingCalls
+        limits.bufferBudget = ByteBudget(limit: Self.arrivingBytes)
+        limits.heldReplies.callerBytes = Self.unreadBytes
+        limits.heldReplies.serverBytes = Self.unreadBytes
         limits.drainGrace = .seconds(5)
         limits.fit(sockets: descriptors - Self.reservedDescriptors)
-        server = UnaryServer(
-            services: [AsyncUnaryAdapter(service, limit: Self.concurrentCalls)], configuration: limits,
-            group: MultiThreadedEventLoopGroup.singleton)
+        server = UnaryServer(services: [service], configuration: limits, group: MultiThreadedEventLoopGroup.singleton)
         self.settings = settings
         self.registry = registry
         self.logger = logger

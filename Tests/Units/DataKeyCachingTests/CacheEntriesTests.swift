@@ -64,6 +64,19 @@ struct CacheEntriesTests {
         #expect(kept == [1, 4, 5, 6, 7, 8, 9])
     }
 
+    @Test func `a full cache frees an eighth, also if one entry has just expired`() throws {
+        var entries = try filled()
+        let longer = try #require(CacheGrant(askedAt: 0, maxAgeMilliseconds: 200_000, maxMessages: 0))
+        for id in 2...9 {
+            let now: UInt64 = id == 9 ? 100 * Self.second : 0
+            _ = entries.store("key \(id)", for: id, under: longer, used: 0, renewalShare: 750, at: now)
+        }
+        let kept = (1...9).filter { entries.secret(of: $0) != nil }
+        #expect(kept == [3, 4, 5, 6, 7, 8, 9])
+        entries.removeExpired(at: 200 * Self.second)
+        #expect(entries.count == 0)
+    }
+
     @Test func `an entry that nobody uses is removed after its age`() throws {
         var entries = try filled()
         entries.removeExpired(at: 99 * Self.second)

@@ -6,8 +6,8 @@ import Synchronization
 import TestSupport
 import Testing
 
-/// A federation with a clock that the test moves. A wrapped data key is the number of its call, and so is each byte of
-/// the data key.
+/// A federation with a clock that the test moves. A wrapped data key ends with the number of its call, which is also
+/// each byte of the data key.
 private final class FakeFederation: DataKeySource {
     struct State {
         var seconds: UInt64 = 0
@@ -15,6 +15,7 @@ private final class FakeFederation: DataKeySource {
         var maxMessages: UInt64 = 0
         var failure: ClientError.Code?
         var isHeld = false
+        var version: UInt8 = 1
         /// Whether each call so far was for a cache.
         var calls: [Bool] = []
     }
@@ -23,8 +24,10 @@ private final class FakeFederation: DataKeySource {
 
     var calls: [Bool] { state.withLock { $0.calls } }
 
-    func makeCache() -> DataKeyCache {
-        DataKeyCache(source: self, capacity: 100, clock: { self.state.withLock { $0.seconds } * 1_000_000_000 })
+    func makeCache(maximumCalls: Int = DataKeyCache.defaultMaximumCalls) -> DataKeyCache {
+        DataKeyCache(
+            source: self, capacity: 100, maximumCalls: maximumCalls,
+            clock: { self.state.withLock { $0.seconds } * 1_000_000_000 })
     }
 
     func change(_ body: @Sendable (inout State) -> Void) { state.withLock { body(&$0) } }
@@ -37,8 +40,8 @@ private final class FakeFederation: DataKeySource {
         _ = await eventually { !state.withLock { $0.isHeld } }
         let present = state.withLock { $0 }
         if let code = present.failure { throw ClientError(code, "as the test has asked") }
-        let wrapped = request.wrappedDataKey ?? [number]
-        let plaintext = Data(repeating: wrapped[0], count: StreamCipher.keySize)
+        let wrapped = request.wrappedDataKey ?? Self.ciphertextHeader(version: present.version) + [number]
+        let plaintext = Data(repeating: wrapped.last ?? 0, count: StreamCipher.keySize)
         guard let key = try? MessageKey(dataKey: plaintext, wrappedDataKey: wrapped) else {
             throw ClientError(.internalError, "the data key is malformed")
         }
@@ -48,6 +51,13 @@ private final class FakeFederation: DataKeySource {
             bounds.maxMessages = present.maxMessages
         }
         return IssuedDataKey(key, bounds: bounds)
+    }
+
+    private static func ciphertextHeader(version: UInt8) -> [UInt8] {
+        let parts: [[UInt8]] = [
+            Array("CLVG".utf8), [1, 1, 0, 2], Array("eu".utf8), [UInt8](repeating: 7, count: 16), [0, 0, 0, version],
+        ]
+        return Array(parts.joined())
     }
 }
 
@@ -67,7 +77,7 @@ struct DataKeyCacheTests {
     @discardableResult
     private func seal(context: [String: String] = [:]) async throws -> UInt8 {
         let message = try await cache.seal([UInt8](repeating: 1, count: 3), key: Self.key, context: context)
-        return try MessageKey.header(of: message).wrappedDataKey[0]
+        return try MessageKey.header(of: message).wrappedDataKey.last ?? 0
     }
 
     private func refusal(of body: () async throws -> Void) async -> ClientError.Code? {
@@ -237,6 +247,79 @@ struct DataKeyCacheTests {
         _ = try await first
         let number = try await seal()
         #expect(number == 2)
+    }
+
+    @Test func `misses beyond the limit are refused, also after their callers have left, and hits go on`() async throws
+    {
+        let small = federation.makeCache(maximumCalls: 2)
+        let empty: [UInt8] = []
+        _ = try await small.seal(empty, key: Self.key)
+        federation.change { $0.isHeld = true }
+        let misses = ["a", "b"].map { shop in
+            Task { await refusal { _ = try await small.seal(empty, key: Self.key, context: ["shop": shop]) } }
+        }
+        try await eventually("both calls have begun") { federation.calls.count == 3 }
+        for miss in misses {
+            miss.cancel()
+            _ = await miss.value
+        }
+        let code = await refusal { _ = try await small.seal(empty, key: Self.key, context: ["shop": "c"]) }
+        let hit = try small.sealIfCached(empty, key: Self.key, context: [:], associatedData: [])
+        #expect(code == .overloaded)
+        #expect(hit != nil)
+        federation.change { $0.isHeld = false }
+        try await eventually("the calls have ended") { small.statistics.calls == 3 }
+        _ = try await small.seal(empty, key: Self.key, context: ["shop": "c"])
+    }
+
+    @Test func `a caller who cannot wait gets only hits, and they renew their entry`() async throws {
+        let cold = try cache.sealIfCached([1], key: Self.key, context: [:], associatedData: [])
+        #expect(cold == nil && federation.calls.isEmpty)
+        try await seal()
+        federation.change { $0.seconds = 96 }
+        let warm = try cache.sealIfCached([1], key: Self.key, context: [:], associatedData: [2])
+        let message = try #require(warm)
+        try await awaitEndedCalls(2)
+        let before = try cache.openIfCached(message, key: "", context: [:], associatedData: [2])
+        _ = try await cache.open(message, associatedData: [UInt8](repeating: 2, count: 1))
+        let after = try cache.openIfCached(message, key: "", context: [:], associatedData: [2])
+        #expect(before == nil)
+        #expect(after == [1])
+    }
+
+    @Test(arguments: [ClientError.Code.invalidKeyState, .ciphertextRejected])
+    func `a version that no longer opens seals nothing more`(code: ClientError.Code) async throws {
+        let message = try await cache.seal([UInt8](), key: Self.key)
+        try await seal(context: ["shop": "berlin"])
+        federation.change { $0.version = 2 }
+        try await seal(context: ["shop": "paris"])
+        federation.change { $0.failure = code }
+        let found = await refusal { _ = try await cache.open(message) }
+        federation.change { $0.failure = nil }
+        var numbers = [try await seal()]
+        for shop in ["berlin", "paris"] { numbers.append(try await seal(context: ["shop": shop])) }
+        #expect(found == code)
+        #expect(numbers == [5, 6, 3])
+    }
+
+    @Test func `a caller's mistake, a missing right and an outage at opening drop no sealing entry`() async throws {
+        let message = try await cache.seal([UInt8](), key: Self.key)
+        federation.change { $0.failure = .ciphertextRejected }
+        _ = await refusal { _ = try await cache.open(message, context: ["shop": "berlin"]) }
+        _ = await refusal { _ = try await cache.open(message, key: "eu/acme/other") }
+        for code in [ClientError.Code.permissionDenied, .unreachable] {
+            federation.change { $0.failure = code }
+            _ = await refusal { _ = try await cache.open(message) }
+        }
+        let number = try await seal()
+        #expect(number == 1 && federation.calls.count == 5)
+    }
+
+    @Test(arguments: ["orders", "EU/acme/orders", "eu/acme/", "eu/acme/orders/1"])
+    func `a malformed key name does not look like a damaged message`(name: String) async throws {
+        let message = try await cache.seal([UInt8](), key: Self.key)
+        let code = await refusal { _ = try await cache.open(message, key: name) }
+        #expect(code == .invalidRequest)
     }
 
     @Test func `an idle data key leaves the memory after its age`() async throws {

@@ -3,6 +3,7 @@ import ArgumentParser
 import Bytes
 import ClientAPI
 import FoundationEssentials
+import NIOCore
 import ProgramSupport
 
 /// `claviger alias`
@@ -64,10 +65,20 @@ struct AliasCommand: ParsableCommand {
                 text += ", and no longer to \(answer.earlierKey)"
             }
             try federation.output.item(row, text: text)
+            if let name = row.earlierKey { await Self.warnOfCaches(under: name, by: client) }
             guard let target = await client.keyIfVisible(after.key) else { return }
             var earlier: Claviger_V1_Key?
             if let name = row.earlierKey { earlier = await client.keyIfVisible(name) }
             for warning in Self.warnings(about: target, after: earlier) { Console.complain("warning: \(warning)") }
+        }
+
+        /// The alias is changed already, so a caller who may not see the earlier key only misses this warning.
+        private static func warnOfCaches(under name: String, by client: FailoverClient) async {
+            let details = try? await client.keyDetails(name, confirmed: true, timeout: .seconds(2))
+            guard let details, details.hasCaching, let date = Timestamp.text(details.caching.serveUntil &+ 999) else {
+                return
+            }
+            Console.complain("warning: through the alias, callers' caches may seal under \(name) until \(date)")
         }
 
         private static func warnings(about key: Claviger_V1_Key, after earlier: Claviger_V1_Key?) -> [String] {

@@ -25,6 +25,8 @@ public final class DataKeyCache: Sendable {
 
     /// How many entries a cache holds unless it is told otherwise.
     public static let defaultCapacity = 10_000
+    /// How many data keys a cache asks for at a time before it refuses further misses.
+    package static let defaultMaximumCalls = 10_000
     /// How often a message waits for a data key that others then use up, before it asks for one of its own.
     private static let maximumWaits = 3
 
@@ -40,10 +42,13 @@ public final class DataKeyCache: Sendable {
     }
 
     /// - Parameter clock: returns nanoseconds. Only tests pass one.
-    package init(source: any DataKeySource, capacity: Int, clock: (@Sendable () -> UInt64)? = nil) {
+    package init(
+        source: any DataKeySource, capacity: Int, maximumCalls: Int = DataKeyCache.defaultMaximumCalls,
+        clock: (@Sendable () -> UInt64)? = nil
+    ) {
         self.source = source
         self.clock = clock ?? { DataKeyCache.timeSinceBoot() }
-        state = Mutex(CacheState(capacity: capacity))
+        state = Mutex(CacheState(capacity: capacity, maximumCalls: maximumCalls))
     }
 
     public var statistics: Statistics { state.withLock { $0.statistics } }
@@ -60,37 +65,100 @@ public final class DataKeyCache: Sendable {
         associatedData: some Sequence<UInt8> = [UInt8]()
     ) async throws(ClientError) -> [UInt8] {
         let sealer = try await dataKey(for: DataKeyRequest(key: key, context: context, wrappedDataKey: nil))
-        do {
-            return try sealer.seal(Array(plaintext), associatedData: Array(associatedData))
-        } catch {
-            throw ClientError(.internalError, "the message cannot be sealed: \(error)")
-        }
+        return try Self.sealed(Array(plaintext), by: sealer, associatedData: Array(associatedData))
     }
 
     /// Decrypts a message with the context and the associated data of its sealing. It needs the action `decrypt`. With
-    /// `key`, a message of another key is refused.
+    /// `key`, a message of another key is refused. Pass no alias, because older messages fail once it is changed.
     public func open(
         _ message: some Sequence<UInt8>, key: String? = nil, context: [String: String] = [:],
         associatedData: some Sequence<UInt8> = [UInt8]()
     ) async throws(ClientError) -> [UInt8] {
         let bytes = Array(message)
-        let header: StreamHeader
+        let header = try Self.header(of: bytes)
+        let opener = try await dataKey(for: Self.request(toOpen: header, key: key ?? "", context: context))
+        return try Self.opened(bytes, with: header, by: opener, associatedData: Array(associatedData))
+    }
+
+    /// Forgets all data keys, also those that it is just asking for.
+    public func removeAll() { state.withLock { $0.removeAll() } }
+
+    /// Like `seal`, but returns nil where that would wait for a node.
+    package func sealIfCached(_ plaintext: [UInt8], key: String, context: [String: String], associatedData: [UInt8])
+        throws(ClientError) -> [UInt8]?
+    {
+        let request = DataKeyRequest(key: key, context: context, wrappedDataKey: nil)
+        guard let sealer = cachedDataKey(for: request) else { return nil }
+        return try Self.sealed(plaintext, by: sealer, associatedData: associatedData)
+    }
+
+    /// Like `open`, but returns nil where that would wait for a node. An empty `key` accepts any key.
+    package func openIfCached(_ message: [UInt8], key: String, context: [String: String], associatedData: [UInt8])
+        throws(ClientError) -> [UInt8]?
+    {
+        let header = try Self.header(of: message)
+        let request = try Self.request(toOpen: header, key: key, context: context)
+        guard let opener = cachedDataKey(for: request) else { return nil }
+        return try Self.opened(message, with: header, by: opener, associatedData: associatedData)
+    }
+
+    // MARK: - Messages
+
+    private static func sealed(_ plaintext: [UInt8], by sealer: MessageKey, associatedData: [UInt8])
+        throws(ClientError) -> [UInt8]
+    {
         do {
-            header = try MessageKey.header(of: bytes)
+            return try sealer.seal(plaintext, associatedData: associatedData)
+        } catch {
+            throw ClientError(.internalError, "the message cannot be sealed: \(error)")
+        }
+    }
+
+    private static func header(of message: [UInt8]) throws(ClientError) -> StreamHeader {
+        do {
+            return try MessageKey.header(of: message)
         } catch {
             throw ClientError(.ciphertextRejected, "this is not a sealed message: \(error)")
         }
-        let request = DataKeyRequest(key: key ?? "", context: context, wrappedDataKey: header.wrappedDataKey)
-        let opener = try await dataKey(for: request)
+    }
+
+    /// A node would take a malformed name for that of another key, and the message would look damaged.
+    private static func request(toOpen header: StreamHeader, key: String, context: [String: String])
+        throws(ClientError) -> DataKeyRequest
+    {
+        guard key.isEmpty || CiphertextRoute.isKeyName(key) else {
+            throw ClientError(.invalidRequest, "a key's name must have the form placement/tenant/key, in lower case")
+        }
+        return DataKeyRequest(key: key, context: context, wrappedDataKey: header.wrappedDataKey)
+    }
+
+    private static func opened(
+        _ message: [UInt8], with header: StreamHeader, by opener: MessageKey, associatedData: [UInt8]
+    ) throws(ClientError) -> [UInt8] {
         do {
-            return try opener.open(bytes, with: header, associatedData: Array(associatedData))
+            return try opener.open(message, with: header, associatedData: associatedData)
         } catch {
             throw ClientError(.ciphertextRejected, "the message is damaged, or was sealed with other associated data")
         }
     }
 
-    /// Forgets all data keys, also those that it is just asking for.
-    public func removeAll() { state.withLock { $0.removeAll() } }
+    /// A node does not say why it refuses a data key, and damage is the least likely cause.
+    private static func explained(_ error: ClientError, of request: DataKeyRequest) -> ClientError {
+        guard error.code == .ciphertextRejected else { return error }
+        var longer = error
+        longer.message += "; check the context"
+        if !request.key.isEmpty { longer.message += ", and that \(request.key) still names the message's key" }
+        return longer
+    }
+
+    // MARK: - Data keys
+
+    private func cachedDataKey(for request: DataKeyRequest) -> MessageKey? {
+        let id = request.entryID
+        let found = state.withLock { $0.hit(for: id, at: clock()) }
+        if found?.startsRenewal == true { startRenewal(for: request, id: id) }
+        return found?.key
+    }
 
     private func dataKey(for request: DataKeyRequest) async throws(ClientError) -> MessageKey {
         let id = request.entryID
@@ -98,14 +166,18 @@ public final class DataKeyCache: Sendable {
             // The clock is read under the lock, so that waiting for the lock does not extend an age.
             let step = state.withLock { $0.step(for: id, at: clock()) }
             switch step {
-            case .use(let key, let startsCall):
-                if startsCall { startRenewal(for: request, id: id) }
-                return key
-            case .wait(let stream, let startsCall):
+            case .use(let hit):
+                if hit.startsRenewal { startRenewal(for: request, id: id) }
+                return hit.key
+            case .overloaded:
+                throw ClientError(.overloaded, "the cache waits for too many data keys; check the nodes, and try again")
+            case .wait(let stream, let ticket, let startsCall):
                 if startsCall { startCall(for: request, id: id) }
                 switch await Self.outcome(from: stream) {
                 case .own(let key): return key
-                case .failed(let error): throw error
+                case .failed(let error):
+                    state.withLock { $0.stopWaiting(for: id, ticket: ticket) }
+                    throw Self.explained(error, of: request)
                 case .cached: continue waiting
                 case .uncached: break waiting
                 }
@@ -125,8 +197,8 @@ public final class DataKeyCache: Sendable {
             state.withLock { $0.countCall(hasSucceeded: true, isCacheable: false) }
             return issued.key
         case .failure(let error):
-            state.withLock { $0.noteFailure(error, for: id, at: clock()) }
-            throw error
+            state.withLock { $0.noteFailure(error, of: request, id: id, at: clock()) }
+            throw Self.explained(error, of: request)
         }
     }
 
@@ -149,7 +221,7 @@ public final class DataKeyCache: Sendable {
             askedAt: askedAt, maxAgeMilliseconds: bounds.maxAgeMs,
             maxMessages: request.wrappedDataKey == nil ? bounds.maxMessages : 0)
         let key = result.map { $0.key }
-        let news = state.withLock { $0.finishCall(for: id, with: key, under: grant, at: clock()) }
+        let news = state.withLock { $0.finishCall(for: request, id: id, with: key, under: grant, at: clock()) }
         for (waiter, outcome) in news {
             waiter.yield(outcome)
             waiter.finish()

@@ -25,6 +25,9 @@ package struct DataKeyRequest: Sendable {
         return bytes
     }
 
+    /// Whether an `entryID` is that of an entry for sealing.
+    static func isForSealing(_ entryID: [UInt8]) -> Bool { entryID.first == 0 }
+
     private static func append(_ field: some Collection<UInt8>, to bytes: inout [UInt8]) {
         withUnsafeBytes(of: field.count) { bytes.append(contentsOf: $0) }
         bytes.append(contentsOf: field)
