@@ -181,6 +181,7 @@ extension AuditAnchoring {
         record.principal = context.principal
         record.source = context.source
         record.door = context.door
+        record.traceParent = core.recordedTrace(of: context)
         record.requestID = RequestContext.ownID("audit")
         record.placement = placement
         record.effect = effect

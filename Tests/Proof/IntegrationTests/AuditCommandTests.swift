@@ -122,14 +122,16 @@ struct AuditCommandTests {
 
     private func expectPruning(_ auditor: Auditor) async throws {
         let files = "verify --directory \(auditor.directory("eu-west")) \(Self.proof)"
+        let trace = String(repeating: "4b", count: 16)
         // The first closes the open file, and the second finds it too young.
         for age in ["0m", "1h", "0m"] {
             try await auditor.run(files, says: "intact")
-            try await auditor.run("prune eu --older-than \(age)")
+            try await auditor.run("prune eu --older-than \(age) --traceparent 00-\(trace)-00f067aa0ba902b7-01")
         }
         try await auditor.run(files, code: 1, says: "are missing, and were not pruned")
         #expect(try await auditor.run("search eu --action encrypt").isEmpty)
         try await auditor.run("search eu --action audit.prune", says: "operator/admin  records ")
+        try await auditor.run("search eu --action audit.prune --trace-id \(trace)", says: "audit.prune")
         try await auditor.run("verify eu \(Self.proof)", says: "intact")
         try await auditor.save("heads eu --fresh", as: "heads")
         try await auditor.run(files, says: "intact")

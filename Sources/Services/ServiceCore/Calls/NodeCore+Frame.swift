@@ -1,6 +1,7 @@
 import Audit
 package import KeyModel
 import KeyReplication
+package import TraceContext
 
 /// The frame of every call: `begin`, the service's work, `finish`, and a durable audit record before the reply.
 extension NodeCore {
@@ -57,10 +58,14 @@ extension NodeCore {
         record.authentication = context.authentication.text
         record.source = context.source
         record.door = context.door
-        if let traceParent = context.traceParent, directory.featureLevel >= FeatureLevel.traces {
-            record.traceParent = traceParent
-        }
+        if let traceParent = recordedTrace(of: context) { record.traceParent = traceParent }
         return Call(action, in: context, record: record)
+    }
+
+    /// The trace that the records of a request carry. Nil below the feature level at which every node can read it.
+    package func recordedTrace(of context: RequestContext) -> TraceParent? {
+        guard let traceParent = context.traceParent, directory.featureLevel >= FeatureLevel.traces else { return nil }
+        return traceParent
     }
 
     /// Puts the outcome into the record. Returns whether this node has to write the record before it replies.
