@@ -22,8 +22,36 @@ def test_raising_a_bound_waits_for_approval_and_lowering_does_not(federation):
 
     assert site.json(raising)["maxAge"] == "5m"
     assert site.json(f"{raising} --max-messages 10")["maxMessages"] == 10
+    assert "add --max-messages 10" in site.refusal("key cache eu/acme/orders --max-age 1m")
     assert "approvalRequired" in site.refusal("key cache eu/acme --max-age 1s")
     assert site.json("key cache eu/acme/orders --off")["maxAge"] is None
+
+
+def test_a_version_that_caches_may_seal_under_is_retired_only_with_the_override(federation):
+    federation.allow(placement="eu", tenant="acme", actions=OPERATING)
+    key = "eu/acme/orders"
+    assert "has no keys" in federation.claviger("key", "cache", "eu/acme", "--off").stderr
+    federation.claviger("key", "create", key)
+    federation.claviger("key", "cache", key, "--max-age", "1h")
+    wait_for("a holder has the policy", lambda: "caching     for 1h" in federation.claviger("key", "show", key).text)
+    federation.claviger("key", "rotate", key)
+    wait_for("version 2 protects", lambda: federation.json("key", "show", key)["primaryVersion"] == 2)
+    (sealing,) = federation.json("key", "show", key)["caching"]["sealing"]
+    assert "would be refused" in federation.claviger("key", "floor", key, "--version", "2", "--dry-run").text
+
+    ending = f"{key} --version 1 --even-if-used"
+    for line in (f"floor {key} --version 2", f"schedule-destroy {ending}", f"destroy {ending}"):
+        refused = federation.claviger("key", *line.split(), check=False)
+        assert refused.code == 1 and sealing["until"] in refused.stderr and "--even-if-cached" in refused.stderr
+        federation.claviger("key", *line.split(), "--even-if-cached")
+
+    def receipt_date() -> str:
+        return str(federation.json("key", "receipt", key, "--version", "1")["cachesMayServeUntil"])
+
+    before = receipt_date()
+    federation.claviger("key", "cache", key, "--max-age", "24h")
+    assert receipt_date() == before
+    assert "caches may go on" in federation.claviger("key", "disable", key).stderr
 
 
 def test_a_restore_brings_policies_back_and_its_redo_only_lowers_them(federation):
@@ -39,8 +67,10 @@ def test_a_restore_brings_policies_back_and_its_redo_only_lowers_them(federation
     audit = site.export("age 60000 ms, messages 0")
     site.lose_everything()
 
-    site.claviger(f"{site.release()} {audit} --redo --yes")
+    restored = site.claviger(f"{site.release()} {audit} --redo --yes")
 
+    listed = [line.split() for line in (restored.text + restored.stderr).splitlines() if "age 60000 ms" in line]
+    assert listed and all("eu/acme" in words for words in listed)
     site.expect_opens("kept")
     rows = {name: site.json(f"key cache eu/acme/{name}") for name in ("kept", "lowered", "raised", "inheriting")}
     assert {name: (row["maxAge"], row["longestAge"]) for name, row in rows.items()} == {

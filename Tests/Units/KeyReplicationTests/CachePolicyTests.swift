@@ -50,6 +50,15 @@ struct CachePolicyTests {
         #expect(try longestAge(in: exempt) == 0)
     }
 
+    @Test func `a default that ended before a key was created does not count for it`() throws {
+        let group = try RestoreFixture.withTenant()
+        try group.accept([byDefault(hour), byDefault(.off), PartnerFixture.creation(of: name, id: 1)])
+        group.restart()
+        #expect(try longestAge(in: group) == 0)
+        try group.accept([byDefault(minute), byDefault(.off)])
+        #expect(try longestAge(in: group) >= Milliseconds.minute)
+    }
+
     @Test func `bounds out of range, keys without data keys and a lower feature level are refused`() throws {
         let group = try withKey()
         let wrong = [
@@ -71,7 +80,8 @@ struct CachePolicyTests {
     @Test func `raising either bound waits for approval, also by way of a default, and lowering does not`() throws {
         let group = try withKey()
         let text = try group.approve(own(minute))
-        #expect(text.hasSuffix("eu/acme/orders\n  max age: off -> 1m\n  max messages: off -> 1000\n"))
+        #expect(text.contains("eu/acme/orders for 1m with at most 1000 messages\n"))
+        #expect(text.hasSuffix("\n  max age: off -> 1m\n  max messages: off -> 1000\n"))
         try group.accept([byDefault(hour), ResourceApprovalTests.setApprovers])
         let raising = [
             own(CachePolicy(maxAge: Milliseconds.minute)), own(CachePolicy(maxAge: 60_001, maxMessages: 1)), own(nil),
@@ -122,6 +132,33 @@ struct CachePolicyTests {
     @Test func `a restore brings both policies back`() throws {
         let group = try restored(policy: minute, byDefault: hour, redoing: [])
         #expect(try policy(in: group) == minute && group.view.tenant(name.tenant)?.caching.policy == hour)
+    }
+
+    @Test func `a restore keeps the staleness of the placement that made the backup`() throws {
+        let lost = try withKey()
+        try lost.accept([own(minute)])
+        let staleness = try #require(lost.view.placement).placement.maxStaleness
+        let group = try RestoreFixture()
+        let present = try #require(group.view.placement)
+        var settings = lost.view.lifecycle.settings
+        #expect(settings.formerStaleness == staleness)
+        var lowered = present.placement
+        lowered.version += 1
+        lowered.maxStaleness = 5000
+        try group.accept([.updatePlacement(lowered, regions: present.regions)])
+        settings.formerStaleness = 6000
+        try group.restore([.lifecycle(settings, elapsed: 0)])
+        #expect(group.view.lifecycle.settings.formerStaleness == staleness)
+    }
+
+    @Test func `a version that is added to a present key brings the longest age of its backup`() throws {
+        let group = try RestoreFixture()
+        try group.restore([.key(RestoreFixture.key())])
+        var saved = try RestoreFixture.key(versions: 2)
+        saved.caching = CacheRecord(policy: hour, longestAge: hour.maxAge)
+        let permission = PartialRestore(backup: "b", tenant: name.tenant, key: name)
+        try group.take(.beginPartial(permission), .add(saved, grants: [], backup: "b"))
+        #expect(try policy(in: group) == .off && longestAge(in: group) == Milliseconds.hour)
     }
 
     @Test func `a redo lowers bounds, raises none, and remembers the lost age`() throws {

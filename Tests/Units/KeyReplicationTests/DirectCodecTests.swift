@@ -126,6 +126,7 @@ private struct RandomValues {
         header.auditRecord = bytes()
         header.expectedKey = maybe { $0.id() }
         header.overriddenClusters = maybe { [$0.text(), $0.text()] } ?? []
+        header.evenIfCached = flag()
         let name = try name()
         var create = KeyCommand.CreateKey(id: id(), name: name, algorithm: .aes256, wrapped: wrapped(), tags: tags())
         (create.specification, create.expiresAt) = (specification(), maybe { $0.signed() })
@@ -209,6 +210,7 @@ private struct RandomValues {
         destruction.overriddenClusters = maybe { [$0.text(), $0.text()] } ?? []
         destruction.destroyedAt = pick([nil, 0, Milliseconds.latest])
         destruction.backupRetention = pick([0, 1, Milliseconds.latest])
+        destruction.caches = CacheExposure(longestAge: pick([0, 1000]), staleness: pick([0, Milliseconds.day]))
         return destruction
     }
 

@@ -40,6 +40,7 @@ final class RestoreFixture {
     var idempotency: Idempotency?
     var expectedKey: KeyID?
     var overriddenClusters: [String] = []
+    var evenIfCached = false
 
     init(level: UInt32 = FeatureLevel.safeRestores, catalog: ResourceCatalog = .withSamples) throws {
         replica = KeyReplica(view: KeyView(resourceCatalog: catalog))
@@ -81,6 +82,7 @@ final class RestoreFixture {
             proposedAt: time, principal: principal, idempotency: idempotency, expectedGeneration: expected)
         header.expectedKey = expectedKey
         header.overriddenClusters = overriddenClusters
+        header.evenIfCached = evenIfCached
         let reasons: [Refusal.Reason?] = try bodies.map { body in
             index += 1
             let result = replica.apply(

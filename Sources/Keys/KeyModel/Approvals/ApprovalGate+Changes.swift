@@ -29,7 +29,10 @@ extension ApprovalGate {
             let date = KeyStateMachine.date(of: command.header, clock: now, in: &table)
             let overrides = command.header.overriddenClusters
             try KeyStateMachine.check(change, overriding: overrides, now: date, in: &table)
-            return try Self.describe(change, in: &table) + overrides.map { "even if Kubernetes cluster \($0) needs it" }
+            var lines = try Self.describe(change, in: &table)
+            lines += overrides.map { "even if Kubernetes cluster \($0) needs it" }
+            if command.header.evenIfCached { lines.append("even if callers' caches still seal under it") }
+            return lines
         case .access(let change):
             try KeyStateMachine.check(change, self, in: &table)
             return try describe(change, in: &table)

@@ -56,7 +56,7 @@ package enum BackupItem: Hashable, Sendable {
         switch self {
         case .lifecycle(let settings, _): settings.formerStaleness != 0
         case .tenant(let tenant): !tenant.caching.isUnused
-        case .key(let key): !key.caching.isUnused
+        case .key(let key): key.concernsCaches
         default: false
         }
     }

@@ -5,6 +5,9 @@ package struct CacheRecord: Hashable, Sendable {
     /// The longest age that was ever allowed, in milliseconds. It never falls, because a cache that has got a data key
     /// does not hear of a lower bound. While a key inherits, its tenant's record counts too.
     package var longestAge: Int64
+    /// A tenant counts the changes of its default. A key that was created after a default was lowered has the count of
+    /// that time: until the next change, no cache can have got its data keys under an earlier default.
+    package var tenantRevision: UInt64 = 0
 
     package init(policy: CachePolicy? = nil, longestAge: Int64 = 0) {
         self.policy = policy
@@ -12,7 +15,7 @@ package struct CacheRecord: Hashable, Sendable {
     }
 
     /// Whether nobody has ever set a policy.
-    package var isUnused: Bool { policy == nil && longestAge == 0 }
+    package var isUnused: Bool { policy == nil && longestAge == 0 && tenantRevision == 0 }
 
     /// Whether commands can have made the record.
     package var isWellFormed: Bool {
@@ -45,7 +48,9 @@ extension Key {
 
     /// The longest age that callers were ever allowed for the key's data keys, in milliseconds.
     package func longestCacheAge(tenant: Tenant?) -> Int64 {
-        max(caching.longestAge, inheritedCaching(from: tenant)?.longestAge ?? 0)
+        guard let inherited = inheritedCaching(from: tenant) else { return caching.longestAge }
+        let knowsOneDefault = caching.tenantRevision != 0 && caching.tenantRevision == inherited.tenantRevision
+        return max(caching.longestAge, knowsOneDefault ? (inherited.policy ?? .off).maxAge : inherited.longestAge)
     }
 
     /// What a caller may do with a data key that this version protects, from `now` on, in milliseconds since 1970. No
@@ -59,6 +64,23 @@ extension Key {
     }
 
     func inheritedCaching(from tenant: Tenant?) -> CacheRecord? { inheritsCaching ? tenant?.caching : nil }
+
+    /// Keeps the longer ages that its tenant allowed before from counting for a new key.
+    mutating func skipEarlierCaching(of tenant: Tenant?) {
+        guard let inherited = inheritedCaching(from: tenant) else { return }
+        if inherited.longestAge > (inherited.policy ?? .off).maxAge {
+            caching.tenantRevision = inherited.tenantRevision
+        }
+    }
+
+    /// Whether the key has a field that needs the feature level `cachedDataKeys`.
+    var concernsCaches: Bool { !caching.isUnused || versions.contains { $0.destruction?.caches != nil } }
+
+    /// Throws unless a placement at this feature level can have what this key of a backup says about caches.
+    func checkRestoredCaching(featureLevel: UInt32) throws(Refusal) {
+        if concernsCaches { try FeatureLevel.validate(FeatureLevel.cachedDataKeys, inForce: featureLevel) }
+        try caching.checkRestored(featureLevel: featureLevel)
+    }
 
     /// Gives the key a policy of its own, or with nil its tenant's.
     mutating func setCaching(_ policy: CachePolicy?, tenant: Tenant?) {
@@ -86,27 +108,9 @@ extension Key {
     package mutating func keepCacheHistory(of tenant: Tenant?, changes: [RepeatedChange]) {
         guard canBeCached, origin == nil else { return }
         caching.note(age: longestCacheAge(tenant: tenant))
+        caching.tenantRevision = 0
         for case .limitTenantCaching(let owner, let lost) in changes where owner == name.tenant {
             caching.note(age: lost.maxAge)
         }
     }
-}
-
-/// How long callers' caches can outlast the last use of a version at a node.
-package struct CacheExposure: Hashable, Sendable {
-    /// The longest age that the key ever allowed, in milliseconds.
-    package let longestAge: Int64
-    /// The longest `maxStaleness` that the placement ever had, in milliseconds.
-    package let staleness: Int64
-
-    /// Nil for a key that never allowed caching.
-    package init?(of key: Key, tenant: Tenant?, placement: Placement, settings: LifecycleSettings) {
-        let age = key.longestCacheAge(tenant: tenant)
-        guard age > 0 else { return nil }
-        longestAge = age
-        staleness = max(placement.maxStaleness, settings.formerStaleness)
-    }
-
-    /// The end of the last cache entry of a version that became unusable then. Both are milliseconds since 1970.
-    package func end(after unusableSince: Int64) -> Int64 { unusableSince + staleness + longestAge }
 }

@@ -18,6 +18,8 @@ package struct CommandHeader: Hashable, Sendable {
     /// The Kubernetes clusters whose records a floor or a destruction disregards. From feature level `clusterRecords`
     /// on.
     package var overriddenClusters: [String] = []
+    /// Whether a floor or a destruction disregards caches that may still seal. From feature level `cachedDataKeys` on.
+    package var evenIfCached = false
 
     package init(
         proposedAt: Int64, principal: String, idempotency: Idempotency? = nil, expectedGeneration: UInt64 = 0

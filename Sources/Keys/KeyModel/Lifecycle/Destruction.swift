@@ -16,6 +16,9 @@ package struct Destruction: Hashable, Sendable {
     package var lastEpoch = EpochNumber(0)
     /// Once destroyed: the placement's setting at that time.
     package var backupRetention: Int64 = 0
+    /// Once destroyed: what caches were allowed until then, so that no later policy changes the receipt. From feature
+    /// level `cachedDataKeys` on.
+    package var caches: CacheExposure?
 
     package init(unusableSince: Int64) { self.unusableSince = unusableSince }
 

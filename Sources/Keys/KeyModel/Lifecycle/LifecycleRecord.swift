@@ -44,7 +44,8 @@ package struct LifecycleSettings: Hashable, Sendable {
     package var backupRetention = 30 * Milliseconds.day
     /// The minimum audit retention; nil for the default of `AuditRetention`. From feature level `guardedEvidence` on.
     package var auditRetention: Int64?
-    /// The longest `maxStaleness` that was lowered since, or zero. From feature level `cachedDataKeys` on.
+    /// The longest `maxStaleness` on record. It is zero until that is lowered or caching is allowed. From feature level
+    /// `cachedDataKeys` on.
     package var formerStaleness: Int64 = 0
 
     package init() {}

@@ -39,7 +39,7 @@ extension Refusal.Reason {
         case .noSuchSubscription: .keyNotFound
         case .alreadySubscribed, .subscribedToOtherKey, .wipeStillReported: .alreadyExists
         case .cacheAgeOutOfRange: .invalidRequest
-        case .keyNotCacheable: .invalidKeyState
+        case .keyNotCacheable, .versionStillCached: .invalidKeyState
         case .unknownResourceKind: .unsupported
         case .malformedResourceName, .malformedResource, .resourceBodyTooLarge, .resourceEntrySize,
             .resourceChangedTwice:

@@ -442,5 +442,6 @@ extension Refusal {
         // Cached data keys
         case cacheAgeOutOfRange = 2640
         case keyNotCacheable = 2641
+        case versionStillCached = 2642
     }
 }

@@ -20,6 +20,10 @@ enum RefusalWording {
             "max_versions must be from 0 to {0}, and delete_version_after must be from 0 to 100 years",
         .cacheAgeOutOfRange: "a cache policy has a maximum age of 1 second to 24 hours",
         .keyNotCacheable: "{0} makes no data keys, so it has no cache policy: that requires an aes-256 key",
+        .versionStillCached: """
+        callers' caches may seal under version {0} of {1} until {2}, and those messages could not be opened: retry \
+        after that time
+        """,
         .noSuchSecret: "there is no such secret",
         .secretCASRequired: "check-and-set parameter required for this call",
         .secretCASMismatch: "check-and-set parameter did not match the current version",

@@ -20,6 +20,7 @@ extension KeyStateMachine {
         var key = Key(
             id: command.id, name: command.name, algorithm: algorithm, createdAt: now, versions: [version], tags: tags)
         key.specification = command.specification
+        key.skipEarlierCaching(of: table.tenant(key.tenant))
         try addObject(of: command, to: &key, in: &table)
         try writeAttachments(of: command, now: now, in: &table)
         if key.object != nil { key.object?.ordinal = nextResourceGeneration(now: now, in: &table) }

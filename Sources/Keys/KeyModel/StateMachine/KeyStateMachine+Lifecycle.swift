@@ -99,7 +99,7 @@ extension KeyStateMachine {
     // MARK: - States
 
     /// The key as the change leaves it, and the versions that it concerns.
-    private static func changed<Table: KeyTable>(
+    static func changed<Table: KeyTable>(
         _ name: KeyName, _ number: KeyVersionNumber?, _ change: LifecycleCommand.StateChange,
         overriding overrides: [String] = [], now: Int64, in table: inout Table
     ) throws(Refusal) -> (key: Key, versions: [KeyVersionNumber]) {
@@ -187,6 +187,7 @@ extension KeyStateMachine {
         }
         var key = key
         let record = table.lifecycle()
+        let caches = cacheExposure(of: key, in: &table)
         for place in numbers.compactMap(key.position(of:)) {
             var destruction = key.versions[place].destruction ?? Destruction(unusableSince: now)
             destruction.unusableSince = min(destruction.unusableSince, key.versions[place].expiry?.date ?? now, now)
@@ -194,6 +195,7 @@ extension KeyStateMachine {
             destruction.overriddenClusters = []
             destruction.lastEpoch = epoch
             destruction.backupRetention = record.settings.backupRetention
+            destruction.caches = caches
             key.settleExports(at: place, lifecycle: record)
             key.versions[place].destruction = destruction
             key.versions[place].state = .destroyed

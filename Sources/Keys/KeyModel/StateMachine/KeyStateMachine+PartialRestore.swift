@@ -24,6 +24,9 @@ extension KeyStateMachine {
             try add(version, to: &key, approvedAt: permission.grantedAt, now: now, in: &table)
         }
         guard let last = key.versions.last, key != present else { return .accepted }
+        // The versions were cached under the policies of their backup, whose tenant counted its own changes.
+        key.caching.note(age: part.caching.longestAge)
+        if present == nil { key.caching.tenantRevision = 0 }
         // A key that was deleted before the backup stays so, because its successor may still follow.
         let undoesDeletion = !part.isDeleted && key.versions.contains { !$0.state.isEnding }
         if undoesDeletion { try returnName(to: &key, in: &table) }
@@ -32,6 +35,7 @@ extension KeyStateMachine {
         key.primary = min(key.primary, last.number)
         if present == nil, !grants.isEmpty { table.setGrants(Array(grants.prefix(Grant.most)), on: key.id) }
         _ = try update(&key, in: &table)
+        noteStaleness(for: key.caching, in: &table)
         return .accepted
     }
 
@@ -86,7 +90,7 @@ extension Key {
     package func checkAddable(grants: [Grant], featureLevel: UInt32) throws(Refusal) {
         try specification.validate(featureLevel: featureLevel)
         try rotation?.check()
-        try caching.checkRestored(featureLevel: featureLevel)
+        try checkRestoredCaching(featureLevel: featureLevel)
         try transit.validate(for: specification)
         try checkRestoredObject(featureLevel: featureLevel)
         try checkRestoredPublications(featureLevel: featureLevel)

@@ -206,6 +206,7 @@ extension KeyStateMachine {
         // The record of an export does not count as a new generation of the key.
         if case .recordExport = change { return table.put(key) }
         _ = try update(&key, in: &table)
+        noteStaleness(for: key.caching, in: &table)
     }
 }
 

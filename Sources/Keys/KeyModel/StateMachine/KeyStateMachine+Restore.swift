@@ -92,6 +92,10 @@ extension KeyStateMachine {
                 try FeatureLevel.validate(FeatureLevel.cachedDataKeys, inForce: table.featureLevel())
             }
             var record = table.lifecycle()
+            if settings.formerStaleness != 0 {
+                settings.formerStaleness = max(settings.formerStaleness, placement.maxStaleness)
+            }
+            settings.formerStaleness = max(settings.formerStaleness, record.settings.formerStaleness)
             record.settings = settings
             record.elapsed = max(record.elapsed, elapsed)
             table.setLifecycle(record)
@@ -172,7 +176,7 @@ extension KeyStateMachine {
         }
         try checkNameIsFree(part.name, in: &table)
         try part.checkRestoredObject(featureLevel: table.featureLevel())
-        try part.caching.checkRestored(featureLevel: table.featureLevel())
+        try part.checkRestoredCaching(featureLevel: table.featureLevel())
         try part.checkRestoredPublications(featureLevel: table.featureLevel())
         var key = present ?? part
         key.versions = present?.versions ?? []

@@ -69,6 +69,7 @@ package enum KeyStateMachine {
             try checkGeneration(command, in: &table)
             try checkOverrides(of: command, in: &table)
             let date = date(of: command.header, clock: gate.now, in: &table)
+            try checkUncached(command, now: date, in: &table)
             let approval = try gate.admit(in: &table)
             // The command may replace the approvers.
             let voters = approval?.voters(approving: true, among: table.approvers()) ?? []

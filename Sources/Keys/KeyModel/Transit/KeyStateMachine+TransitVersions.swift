@@ -23,6 +23,7 @@ extension KeyStateMachine {
         key.versions[key.versions.count - 1].activatedAt = now
 
         let tenant = table.tenant(key.tenant)
+        key.skipEarlierCaching(of: tenant)
         let inherited = RotationPolicy(of: key, tenant: tenant)
         try configure(&key, creation.change, in: &table)
         // No approval can fit a creation, because each attempt has another id.

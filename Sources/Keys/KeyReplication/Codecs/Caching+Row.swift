@@ -16,6 +16,7 @@ extension CacheRecord {
     /// The ages are checked, because receipts add them to dates.
     init(_ proto: ProtoCacheRow) throws(CodecError) {
         self.init(policy: proto.hasPolicy ? CachePolicy(proto.policy) : nil, longestAge: proto.longestAge)
+        tenantRevision = proto.tenantRevision
         guard isWellFormed else { throw CodecError("a cache policy is out of range") }
     }
 
@@ -23,6 +24,7 @@ extension CacheRecord {
         var row = ProtoCacheRow()
         if let policy { row.policy = policy.proto }
         row.longestAge = longestAge
+        row.tenantRevision = tenantRevision
         return row
     }
 }

@@ -23,6 +23,7 @@ extension CommandHeader {
         auditRecord = [UInt8](proto.auditRecord)
         expectedKey = KeyID(proto.expectedKey)
         overriddenClusters = proto.overriddenClusters
+        evenIfCached = proto.evenIfCached
     }
 
     var proto: ProtoHeaderRow {
@@ -37,6 +38,7 @@ extension CommandHeader {
         if !auditRecord.isEmpty { row.auditRecord = .init(auditRecord) }
         if let expectedKey { row.expectedKey = Data(expectedKey.bytes) }
         row.overriddenClusters = overriddenClusters
+        row.evenIfCached = evenIfCached
         return row
     }
 }

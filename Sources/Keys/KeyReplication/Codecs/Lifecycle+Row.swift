@@ -119,6 +119,7 @@ extension Destruction {
         lastEpoch = EpochNumber(proto.lastEpoch)
         if proto.hasDestroyedAt { destroyedAt = try time(proto.destroyedAt) }
         backupRetention = try time(proto.backupRetention)
+        caches = CacheExposure(longestAge: try time(proto.cacheAge), staleness: try time(proto.cacheStaleness))
     }
 
     var proto: ProtoDestructionRow {
@@ -130,6 +131,10 @@ extension Destruction {
             $0.lastEpoch = lastEpoch.rawValue
             $0.backupRetention = backupRetention
             if let destroyedAt { $0.destroyedAt = destroyedAt }
+            if let caches {
+                $0.cacheAge = caches.longestAge
+                $0.cacheStaleness = caches.staleness
+            }
         }
     }
 }

@@ -132,6 +132,10 @@ extension FieldReader {
         destruction.overriddenClusters = strings(7)
         let times = 0...Milliseconds.latest
         require(times.contains(destruction.destroyedAt ?? 0) && times.contains(destruction.backupRetention))
+        let cacheAge = int64(8)
+        let staleness = int64(9)
+        require(times.contains(cacheAge) && times.contains(staleness))
+        destruction.caches = CacheExposure(longestAge: cacheAge, staleness: staleness)
         return destruction
     }
 }
@@ -255,6 +259,10 @@ extension FieldWriter {
             $0.put(5, destruction.lastEpoch.rawValue)
             $0.put(6, destruction.backupRetention)
             $0.put(7, strings: destruction.overriddenClusters)
+            if let caches = destruction.caches {
+                $0.put(8, caches.longestAge)
+                $0.put(9, caches.staleness)
+            }
         }
     }
 

@@ -33,6 +33,7 @@ extension FieldReader {
             require(header.expectedKey != nil)
         }
         header.overriddenClusters = strings(8)
+        header.evenIfCached = bool(9)
         return header
     }
 
@@ -87,6 +88,7 @@ extension FieldWriter {
         put(6, header.auditRecord)
         if let id = header.expectedKey { put(7, id) }
         put(8, strings: header.overriddenClusters)
+        put(9, header.evenIfCached)
     }
 
     /// False for a command that is left to the generated code.

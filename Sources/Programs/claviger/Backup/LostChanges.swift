@@ -44,7 +44,8 @@ struct LostChange: Encodable {
     }
 
     init(_ line: AuditLine, isUncertain: Bool) {
-        let name = [line.placement, line.tenant, line.keyName]
+        var name = [line.placement, line.tenant, line.keyName]
+        if line.action == "setCachePolicy", line.keyName.isEmpty { name.removeLast() }
         index = line.change?.index ?? 0
         time = line.timeText
         action = line.action
@@ -75,6 +76,10 @@ struct LostChange: Encodable {
 }
 
 extension AuditEvidence {
+    /// A cache keeps its data keys through a restore, and nothing opens what it seals under a version that is lost.
+    private static let cacheAdvice =
+        "if applications cache data keys, restart their caches: they may still seal under a lost version"
+
     /// How far the clocks of two nodes are taken to differ at most.
     private static let clockTolerance = 5 * Milliseconds.minute
 
@@ -174,7 +179,8 @@ extension AuditEvidence {
     /// The lost writes and the reach of the files, for a person.
     func text(of changes: [LostChange], reach: [String], redoes: Bool) -> String {
         guard !files.isEmpty else {
-            return "only the audit log shows which writes are lost: specify exports of it with --audit"
+            return "only the audit log shows which writes are lost: specify exports of it with --audit\n"
+                + Self.cacheAdvice
         }
         let limits = Self.coverageText(reach)
         guard !changes.isEmpty else {
@@ -182,12 +188,13 @@ extension AuditEvidence {
                 hasRecords
                 ? "the audit files show no lost write in the period that they cover"
                 : "the audit files contain NO information about lost writes"
-            return "\(finding)\n\(limits)"
+            return hasRecords ? "\(finding)\n\(limits)" : "\(finding)\n\(Self.cacheAdvice)\n\(limits)"
         }
         let keysWithLostVersions = Set(changes.filter(\.makesVersion).map(\.key))
         let table = LostChange.fullTable(changes) { change in
             var redo = keysWithLostVersions.contains(change.key) ? "is repeated IF the version exists" : "is repeated"
             if change.action == "destroySecret" { redo = "is repeated, except on later versions" }
+            if change.action == "setCachePolicy", change.note != nil { redo = "is NOT repeated if it raises a bound" }
             let notes = [change.uncertain ? "uncertain" : nil, redoes && change.repeatable ? redo : nil, change.note]
             return notes.compactMap(\.self).joined(separator: "; ")
         }
@@ -198,7 +205,7 @@ extension AuditEvidence {
         let makesVersions = changes.contains(where: \.makesVersion)
         let versions =
             "a lost key version cannot be created again, and its ciphertexts cannot be decrypted. If another backup "
-            + "contains the version, `claviger restore --key` restores it\n"
+            + "contains the version, `claviger restore --key` restores it\n\(Self.cacheAdvice)\n"
         return "\(table)\n\(advice)\n\(makesVersions ? versions : "")\(limits)"
     }
 }

@@ -61,7 +61,7 @@ struct KeyCacheCommand: AsyncParsableCommand {
         wanted.maxMessages = maxMessages ?? 0
         wanted.inherited = inherit
         let (found, subject) = try await federation.use(needing: "cache policies") { client in
-            let found = try await choices == 0 ? client.cachePolicy(of: name) : client.setCachePolicy(wanted, of: name)
+            let found = try await choices == 0 ? client.cachePolicy(of: name) : replace(with: wanted, by: client)
             let subject = await client.ownName(of: name)
             return (found, subject)
         }
@@ -70,6 +70,26 @@ struct KeyCacheCommand: AsyncParsableCommand {
             inherited: found.inherited, longestAge: Self.text(found.longestAgeMs),
             copyFrom: found.copyFrom.isEmpty ? nil : found.copyFrom)
         try federation.output.item(row, text: Self.sentences(about: subject, row))
+        if found.tenantUnknown { Console.complain("warning: the tenant \(name) has no keys: check its spelling") }
+    }
+
+    /// Explains why a lower age can require approval.
+    private func replace(with wanted: Claviger_V1_CachePolicy, by client: FailoverClient) async throws
+        -> Claviger_V1_CachePolicy
+    {
+        do throws(ClientError) {
+            return try await client.setCachePolicy(wanted, of: name)
+        } catch {
+            if error.code == .approvalRequired, maxAge != nil, maxMessages == nil,
+                let present = try? await client.cachePolicy(of: name), present.maxMessages != 0,
+                wanted.maxAgeMs <= present.maxAgeMs
+            {
+                Console.complain(
+                    "this lifts the bound on messages: to change only the age, add --max-messages "
+                        + "\(present.maxMessages)")
+            }
+            throw error
+        }
     }
 
     private static func sentences(about subject: String, _ row: Row) -> String {

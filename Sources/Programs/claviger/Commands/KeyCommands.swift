@@ -79,15 +79,19 @@ struct KeyCommand: ParsableCommand {
         var withoutPartners = false
 
         func run() async throws {
+            var hasCaches = false
             let row = try await key.show { client in
                 // The algorithm only sets the time limits, so a caller who may not read it rotates all the same.
-                let algorithm = (try? await client.describeKey(key.name, timeout: .seconds(1)))?.algorithm ?? ""
+                let described = try? await client.keyDetails(key.name, confirmed: false, timeout: .seconds(1))
+                let algorithm = described?.key.algorithm ?? ""
+                hasCaches = described?.hasCaching ?? false
                 let rotated = try await client.rotateKey(
                     key.name, expectedGeneration: expected.generation, withoutPartners: withoutPartners,
                     algorithm: algorithm, timeout: key.federation.limit(making: algorithm)
                 ).key
                 return rotated.awaitsPartners ? await awaitPartners(of: rotated, by: client) : rotated
             }
+            if hasCaches { await warnOfCaches(of: row.name) }
             guard let newest = row.versions.last, newest.state == KeyStatus.pending.text else { return }
             guard row.awaitsPartners == true else {
                 return Console.complain(
@@ -107,6 +111,12 @@ struct KeyCommand: ParsableCommand {
                 "version \(newest.version) is pending, because a partner has not confirmed it. It comes into use "
                     + "automatically when the partner has it, or its lease has ended: see `claviger publication list "
                     + "\(row.name)`, or repeat this command with --without-partners")
+        }
+
+        private func warnOfCaches(of name: String) async {
+            let answer = try? await key.federation.use { try await $0.keyDetails(name, confirmed: true) }
+            guard let answer, let last = KeyCachingRow(answer.caching).sealing.last else { return }
+            Console.complain("\(last.text): re-encrypt its data and retire it only after that time")
         }
 
         /// A partner with a link has the version after its next pull. Returns the key as it was last seen.
@@ -129,9 +139,10 @@ struct KeyCommand: ParsableCommand {
         @OptionGroup var expected: KeyGeneration
 
         func run() async throws {
-            try await key.showWithClusters {
+            let answer = try await key.showWithClusters {
                 try await $0.disableKey(key.name, expectedGeneration: expected.generation)
             }
+            answer.warnOfCaches()
         }
     }
 
@@ -188,8 +199,13 @@ struct KeyOptions: ParsableArguments {
     }
 
     /// Prints the answer to a change that can make versions unusable for Kubernetes clusters.
-    func showWithClusters(_ call: (FailoverClient) async throws -> Claviger_V1_KeyResponse) async throws {
-        try show(await federation.use(call))
+    @discardableResult
+    func showWithClusters(_ call: (FailoverClient) async throws -> Claviger_V1_KeyResponse) async throws
+        -> Claviger_V1_KeyResponse
+    {
+        let answer = try await federation.use(call)
+        try show(answer)
+        return answer
     }
 
     /// Prints the key that a call returns.
@@ -198,6 +214,15 @@ struct KeyOptions: ParsableArguments {
         let row = KeyRow(try await federation.use(call))
         try federation.output.item(row, text: row.details)
         return row
+    }
+}
+
+extension Claviger_V1_KeyResponse {
+    /// Says, after a change that stops a use, that caches do not stop with it.
+    func warnOfCaches() {
+        guard hasCaching else { return }
+        let date = KeyCachingRow.date(caching.serveUntil)
+        Console.complain("callers' caches may go on sealing and opening until \(date): restart them to end that sooner")
     }
 }
 

@@ -23,15 +23,22 @@ enum KeyLifecycleCommands {
         @OptionGroup var expected: KeyGeneration
 
         func run(
-            _ method: LifecycleMethod, days: UInt32? = nil, evenIfUsed: Bool = false, overriding clusters: [String] = []
+            _ method: LifecycleMethod, days: UInt32? = nil, evenIfUsed: Bool = false,
+            overriding clusters: [String] = [],
+            evenIfCached: Bool = false
         ) async throws {
-            try await key.showWithClusters {
+            let answer = try await key.showWithClusters {
                 try await $0.changeState(
                     method, of: key.name, version: version, days: days, evenIfUsed: evenIfUsed, overriding: clusters,
-                    reason: reason ?? "",
-                    expectedGeneration: expected.generation)
+                    evenIfCached: evenIfCached, reason: reason ?? "", expectedGeneration: expected.generation)
             }
+            if method != .cancelDestruction, method != .destroyKey { answer.warnOfCaches() }
         }
+    }
+
+    struct CacheOverride: ParsableArguments {
+        @Flag(help: "Proceeds even if callers' caches may still seal under a version. Those messages cannot be opened.")
+        var evenIfCached = false
     }
 
     struct Deactivate: AsyncParsableCommand {
@@ -69,10 +76,12 @@ enum KeyLifecycleCommands {
         var evenIfUsed = false
 
         @OptionGroup var overrides: ClusterOverrides
+        @OptionGroup var caches: CacheOverride
 
         func run() async throws {
             try await change.run(
-                .scheduleDestruction, days: days, evenIfUsed: evenIfUsed, overriding: overrides.clusters)
+                .scheduleDestruction, days: days, evenIfUsed: evenIfUsed, overriding: overrides.clusters,
+                evenIfCached: caches.evenIfCached)
         }
     }
 
@@ -95,9 +104,11 @@ enum KeyLifecycleCommands {
         var evenIfUsed = false
 
         @OptionGroup var overrides: ClusterOverrides
+        @OptionGroup var caches: CacheOverride
 
         func run() async throws {
-            try await change.run(.destroyKey, evenIfUsed: evenIfUsed, overriding: overrides.clusters)
+            try await change.run(
+                .destroyKey, evenIfUsed: evenIfUsed, overriding: overrides.clusters, evenIfCached: caches.evenIfCached)
         }
     }
 
@@ -123,6 +134,8 @@ enum KeyLifecycleCommands {
             let hit: UsageRow
             /// In a dry run: the clusters for which the floor would be refused.
             let refusedFor: [String]
+            /// The versions below the floor under which caches may still seal. Nil for none.
+            let cached: [KeyCachingRow.SealingRow]?
         }
 
         @OptionGroup var key: KeyOptions
@@ -134,13 +147,14 @@ enum KeyLifecycleCommands {
         var dryRun = false
 
         @OptionGroup var overrides: ClusterOverrides
+        @OptionGroup var caches: CacheOverride
         @OptionGroup var expected: KeyGeneration
 
         func run() async throws {
             let answer = try await key.federation.use {
                 try await $0.setFloor(
                     version, of: key.name, isDryRun: dryRun, overriding: overrides.clusters,
-                    expectedGeneration: expected.generation)
+                    evenIfCached: caches.evenIfCached, expectedGeneration: expected.generation)
             }
             let hit = UsageRow(answer.hit)
             let title = "the floor \(dryRun ? "would be" : "is") version \(version), which affects:\n"
@@ -149,8 +163,14 @@ enum KeyLifecycleCommands {
             if !refusedFor.isEmpty {
                 text += "\n\nthe floor would be refused, because of \(refusedFor.joined(separator: ", "))"
             }
-            try key.federation.output.item(
-                Row(floor: version, dryRun: dryRun, hit: hit, refusedFor: refusedFor), text: text)
+            let cached = KeyCachingRow(answer.caching).sealing.filter { $0.version < version }
+            if !cached.isEmpty { text += "\n\n" + cached.map(\.text).joined(separator: "\n") }
+            if dryRun, !caches.evenIfCached, cached.contains(where: { $0.version >= answer.key.floor }) {
+                text += "\nuntil then the floor would be refused"
+            }
+            let row = Row(
+                floor: version, dryRun: dryRun, hit: hit, refusedFor: refusedFor, cached: cached.isEmpty ? nil : cached)
+            try key.federation.output.item(row, text: text)
         }
     }
 

@@ -75,6 +75,8 @@ package struct KeyRow: Encodable {
     package var arn: String?
     package var description: String?
     package var clusters: [ClusterRecordRow]?
+    /// Nil unless the key ever allowed caching, and the answer says so.
+    package var caching: KeyCachingRow?
     package var objectId: String?
     package var certificates: [KeyCertificateRow]?
     package let origin: OriginRow?
@@ -123,6 +125,7 @@ package struct KeyRow: Encodable {
         arn = answer.arn.unlessEmpty
         description = answer.keyDescription.unlessEmpty
         clusters = answer.clusterRecords.isEmpty ? nil : answer.clusterRecords.map(ClusterRecordRow.init)
+        caching = answer.hasCaching ? KeyCachingRow(answer.caching) : nil
         objectId = Hexadecimal.encode(answer.objectID).unlessEmpty
         certificates = answer.certificates.isEmpty ? nil : answer.certificates.map(KeyCertificateRow.init)
         kmipObjects = answer.kmipObjects.isEmpty ? nil : answer.kmipObjects.map(ObjectRow.init)
@@ -161,14 +164,17 @@ package struct KeyRow: Encodable {
             "exportable  \(exportable ? "yes" : "no")", "imported    \(imported ? "yes" : "no")",
             kmipId.map { _ in "releasable  \(releasable ? "yes" : "no")" }, kmipId.map { "kmip id     \($0)" },
             origin?.text, "floor       \(floor)", "rotation    \(rotationText)",
-            "created     \(created ?? "-")",
+            caching.map { "caching     \($0.policyText)" }, "created     \(created ?? "-")",
             "tags        \(tags.isEmpty ? "-" : tagText)", arn.map { "arn         \($0)" },
             objectId.map { "object id   \($0)" },
             description.map { "description \(TerminalText.line($0))" }, "",
             Output.table(Self.versionColumns, of: versions),
             certificates.map { "\n" + Output.table(KeyCertificateRow.columns, of: $0) },
         ]
-        let sections = (kmipObjects ?? []).map(\.text) + (releaseText.map { [$0] } ?? [])
+        var sections = (kmipObjects ?? []).map(\.text) + (releaseText.map { [$0] } ?? [])
+        if let sealing = caching?.sealing, !sealing.isEmpty {
+            sections.append(sealing.map(\.text).joined(separator: "\n"))
+        }
         return ([lines.compactMap(\.self).joined(separator: "\n")] + sections).joined(separator: "\n\n")
     }
 

@@ -32,12 +32,13 @@ extension FailoverClient {
     /// Calls one of the five methods that change a state: of one version, or of all.
     package func changeState(
         _ method: LifecycleMethod, of name: String, version: UInt32? = nil, days: UInt32? = nil,
-        evenIfUsed: Bool = false, overriding clusters: [String] = [], reason: String = "",
+        evenIfUsed: Bool = false, overriding clusters: [String] = [], evenIfCached: Bool = false, reason: String = "",
         expectedGeneration: UInt64 = 0, timeout: TimeAmount? = nil
     ) async throws(ClientError) -> Claviger_V1_KeyResponse {
         var request = Claviger_V1_KeyStateRequest()
         request.name = name
         request.evenIfUsed = evenIfUsed
+        request.evenIfCached = evenIfCached
         request.overrideClusters = clusters
         request.reason = reason
         if let version { request.version = version }
@@ -63,12 +64,13 @@ extension FailoverClient {
     /// Sets the oldest version that may be used, or only says whom that would hit.
     package func setFloor(
         _ version: UInt32, of name: String, isDryRun: Bool, overriding clusters: [String] = [],
-        expectedGeneration: UInt64 = 0
+        evenIfCached: Bool = false, expectedGeneration: UInt64 = 0
     ) async throws(ClientError) -> Claviger_V1_SetKeyFloorResponse {
         var request = Claviger_V1_SetKeyFloorRequest()
         request.name = name
         request.version = version
         request.dryRun = isDryRun
+        request.evenIfCached = evenIfCached
         request.overrideClusters = clusters
         request.expectedGeneration = expectedGeneration
         request.idempotencyKey = Data(Self.newIdempotencyKey())

@@ -94,6 +94,7 @@ package enum CommandLineAdvice {
         .publicationWithoutApprovers: ", with `claviger approval configure {0}`",
         .wipeStillReported: " (`claviger subscription remove {0} --without-report`)",
         .versionNeededByCluster: "; to give up that data instead, add --override-cluster with each cluster's name",
+        .versionStillCached: ", or stop or restart every cache of the key and add --even-if-cached",
         .placementHasApprovers: ": run `claviger approval configure {0} --off` first",
         .pruneWithoutApprovers:
             ": shorten the retention with `claviger placement configure {0} --audit-retention TIME`",

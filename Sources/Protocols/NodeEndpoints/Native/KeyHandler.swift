@@ -102,14 +102,19 @@ package struct KeyHandler: NativeHandler {
         reply.kmipObjects = details.key.objectMessages
         reply.releases = releases?.map(\.releaseMessage) ?? []
         reply.releasesWithheld = releases == nil
+        if let outlook = keys.cacheOutlook(of: details.key) { reply.caching = outlook.message }
         return reply
     }
 
-    /// No record stops an emergency, so the answer names the clusters that it hits.
+    /// No record stops an emergency, so the answer names the clusters that it hits, and the caches that it does not.
     private func disable(_ call: UnaryCall) async throws(KMSError) -> ByteBuffer {
         let written = try await change(call, isEnabled: false)
         let records = keys.clusterRecords(of: written.value, in: try call.context())
-        return records.isEmpty ? written.buffer : try encode(written.message.adding(records))
+        let outlook = keys.cacheOutlook(of: written.value)
+        if records.isEmpty, outlook == nil { return written.buffer }
+        var reply = written.message.adding(records)
+        if let outlook { reply.caching = outlook.message }
+        return try encode(reply)
     }
 
     private func setDescription(_ call: UnaryCall) async throws(KMSError) -> Claviger_V1_KeyResponse {

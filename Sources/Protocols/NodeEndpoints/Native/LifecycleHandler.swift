@@ -86,6 +86,9 @@ package struct LifecycleHandler: NativeHandler {
         guard request.reason.utf8.count <= 128 else {
             throw KMSError(.invalidRequest, "a reason has at most 128 bytes")
         }
+        guard !request.evenIfCached || method == .scheduleDestruction || method == .destroyKey else {
+            throw KMSError(.invalidRequest, "only a floor or a destruction accepts even_if_cached")
+        }
         let change: LifecycleCommand.StateChange =
             switch method {
             case .deactivateKey: .deactivate
@@ -98,9 +101,10 @@ package struct LifecycleHandler: NativeHandler {
         let context = try call.context(token: request.consistencyToken)
         let written = try await service.changeState(
             of: request.name, version: request.hasVersion ? KeyVersionNumber(request.version) : nil, change,
-            reason: request.reason, overriding: request.overrideClusters, expected: request.expectedGeneration,
-            idempotencyKey: Array(request.idempotencyKey), in: context)
+            reason: request.reason, overriding: request.overrideClusters, evenIfCached: request.evenIfCached,
+            expected: request.expectedGeneration, idempotencyKey: Array(request.idempotencyKey), in: context)
         var reply = written.message.adding(service.clusterRecords(of: written.value, in: context))
+        if let outlook = service.cacheOutlook(of: written.value) { reply.caching = outlook.message }
         // A key that comes back may have lost its Name.
         if method == .cancelDestruction { reply.kmipObjects = written.value.objectMessages }
         return reply
@@ -141,12 +145,14 @@ package struct LifecycleHandler: NativeHandler {
         let request: Claviger_V1_SetKeyFloorRequest = try decode(call)
         let (written, survey) = try await service.setFloor(
             KeyVersionNumber(request.version), of: request.name, isDryRun: request.dryRun,
-            overriding: request.overrideClusters, expected: request.expectedGeneration,
+            overriding: request.overrideClusters, evenIfCached: request.evenIfCached,
+            expected: request.expectedGeneration,
             idempotencyKey: Array(request.idempotencyKey),
             in: call.context(token: request.consistencyToken))
         return .with {
             $0.key = (written?.value ?? survey.key).message
             $0.hit = survey.message
+            if let outlook = service.cacheOutlook(of: survey.key) { $0.caching = outlook.message }
             $0.consistencyToken = .init(written?.token.encoded ?? [])
         }
     }

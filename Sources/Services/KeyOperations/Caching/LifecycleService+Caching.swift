@@ -11,12 +11,15 @@ package struct CacheStatus: Sendable {
     package let longestAge: Int64
     /// The owner, if the key is a copy.
     package let partner: String?
+    /// Whether this is the default of a tenant that has never had a key, as after a misspelling.
+    package let isTenantUnknown: Bool
 
     init(of key: Key, tenant: Tenant?) {
         policy = CachePolicy(of: key, tenant: tenant)
         isInherited = key.inheritsCaching
         longestAge = key.longestCacheAge(tenant: tenant)
         partner = key.origin?.partner
+        isTenantUnknown = false
     }
 
     init(default policy: CachePolicy, of tenant: Tenant?) {
@@ -24,6 +27,7 @@ package struct CacheStatus: Sendable {
         isInherited = false
         longestAge = max(policy.maxAge, tenant?.caching.longestAge ?? 0)
         partner = nil
+        isTenantUnknown = tenant?.keys.isEmpty ?? true
     }
 }
 

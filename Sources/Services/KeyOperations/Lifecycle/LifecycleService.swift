@@ -21,17 +21,20 @@ package struct LifecycleService: Sendable {
     let core: NodeCore
 
     /// Changes the state of a version, or of all versions that allow it. `reason` goes into the audit record.
-    /// A destruction disregards the records of the Kubernetes clusters in `overriding`.
+    /// A destruction disregards the records of the Kubernetes clusters in `overriding`, and with `evenIfCached` the
+    /// caches that may still seal.
     package func changeState(
         of text: String, version: KeyVersionNumber?, _ change: LifecycleCommand.StateChange, reason: String = "",
-        overriding clusters: [String] = [], expected: UInt64 = 0, idempotencyKey: [UInt8], in context: RequestContext
+        overriding clusters: [String] = [], evenIfCached: Bool = false, expected: UInt64 = 0, idempotencyKey: [UInt8],
+        in context: RequestContext
     ) async throws(KMSError) -> Written<Key> {
         try await core.serve(change.action, in: context) { call in
             let (runtime, key) = try await core.admitToChange(of: text, expecting: expected, call: &call)
             call.record.keyVersion = version?.rawValue ?? 0
             try await core.requireFeatureLevel(FeatureLevel.keyLifecycle, at: runtime, in: context)
             let overrides = try Self.overrides(clusters)
-            var notes = Self.note(on: overrides) + (reason.isEmpty ? "" : "; reason: \(reason)")
+            var notes = Self.note(on: overrides, evenIfCached: evenIfCached)
+            if !reason.isEmpty { notes += "; reason: \(reason)" }
             switch change {
             case .scheduleDestruction(_, true), .destroy(true): notes = "; even if used" + notes
             case .scheduleDestruction, .destroy:
@@ -40,20 +43,21 @@ package struct LifecycleService: Sendable {
             default: break
             }
             return try await changeState(
-                of: key, version: version, change, notes: notes, overriding: overrides, expected: expected,
-                idempotencyKey: idempotencyKey, call: &call)
+                of: key, version: version, change, notes: notes, overriding: overrides, evenIfCached: evenIfCached,
+                expected: expected, idempotencyKey: idempotencyKey, call: &call)
         }
     }
 
     /// As above for a call that has been admitted. Each of the `notes` for its record begins with a semicolon.
     func changeState(
         of key: Key, version: KeyVersionNumber?, _ change: LifecycleCommand.StateChange, notes: String,
-        overriding clusters: [String] = [], expected: UInt64, idempotencyKey: [UInt8], call: inout Call
+        overriding clusters: [String] = [], evenIfCached: Bool = false, expected: UInt64, idempotencyKey: [UInt8],
+        call: inout Call
     ) async throws(KMSError) -> Written<Key> {
         call.record.effect = String(notes.dropFirst(2))
         let written = try await write(
-            .changeState(key.name, version: version, change), overriding: clusters, expected: expected,
-            idempotencyKey: idempotencyKey, call: &call)
+            .changeState(key.name, version: version, change), overriding: clusters, evenIfCached: evenIfCached,
+            expected: expected, idempotencyKey: idempotencyKey, call: &call)
         core.materials.forget(key.id)
         core.amend(&call, effect: written.value.changes(since: key) + notes)
         return written
@@ -75,7 +79,7 @@ package struct LifecycleService: Sendable {
     /// ends with it.
     package func setFloor(
         _ floor: KeyVersionNumber, of text: String, isDryRun: Bool, overriding clusters: [String] = [],
-        expected: UInt64 = 0, idempotencyKey: [UInt8], in context: RequestContext
+        evenIfCached: Bool = false, expected: UInt64 = 0, idempotencyKey: [UInt8], in context: RequestContext
     ) async throws(KMSError) -> (written: Written<Key>?, survey: UsageSurvey) {
         try await core.serve(.setKeyFloor, in: context) { call in
             let (runtime, seen) = try await core.admitToChange(of: text, expecting: expected, call: &call)
@@ -89,14 +93,15 @@ package struct LifecycleService: Sendable {
                 clusters: all.clusters.filter { archived.contains(where: $0.record.needs) })
             let overrides = try Self.overrides(clusters)
             call.record.effect = "floor \(all.key.floor) -> \(floor)" + (isDryRun ? ", dry run" : "")
-            call.record.effect += Self.note(on: overrides)
+            call.record.effect += Self.note(on: overrides, evenIfCached: evenIfCached)
             if isDryRun {
                 try runtime.view.clusterRecords(of: all.key).check(overrides: overrides, of: all.key)
                 return (nil, survey)
             }
             let command = LifecycleCommand.setFloor(seen.name, floor)
             let written = try await write(
-                command, overriding: overrides, expected: expected, idempotencyKey: idempotencyKey, call: &call)
+                command, overriding: overrides, evenIfCached: evenIfCached, expected: expected,
+                idempotencyKey: idempotencyKey, call: &call)
             return (written, survey)
         }
     }
@@ -178,10 +183,8 @@ package struct LifecycleService: Sendable {
         }
         var receipt = VersionReceipt(of: version, in: key, progress: progress, lifecycle: runtime.view.lifecycle)
         receipt.releases = await core.releases(of: key, at: runtime, in: context)
-        if version.destruction != nil, let rule = runtime.view.placement?.placement {
-            receipt.caches = CacheExposure(
-                of: key, tenant: runtime.view.tenant(key.tenant), placement: rule,
-                settings: runtime.view.lifecycle.settings)
+        if let destruction = version.destruction {
+            receipt.caches = version.state == .destroyed ? destruction.caches : core.cacheExposure(of: key)
         }
         return receipt
     }
@@ -244,17 +247,18 @@ package struct LifecycleService: Sendable {
         return names
     }
 
-    private static func note(on overrides: [String]) -> String {
-        overrides.isEmpty ? "" : "; overrides clusters \(NoteText.list(overrides))"
+    private static func note(on overrides: [String], evenIfCached: Bool) -> String {
+        let clusters = overrides.isEmpty ? "" : "; overrides clusters \(NoteText.list(overrides))"
+        return evenIfCached ? clusters + "; even if cached" : clusters
     }
 
     func write(
-        _ command: LifecycleCommand, overriding clusters: [String] = [], expected: UInt64 = 0, idempotencyKey: [UInt8],
-        call: inout Call
+        _ command: LifecycleCommand, overriding clusters: [String] = [], evenIfCached: Bool = false,
+        expected: UInt64 = 0, idempotencyKey: [UInt8], call: inout Call
     ) async throws(KMSError) -> Written<Key> {
         let written = try await core.proposer.propose(
             .lifecycle(command), idempotencyKey: idempotencyKey, expectedGeneration: expected, overriding: clusters,
-            call: &call)
+            evenIfCached: evenIfCached, call: &call)
         guard let key = written.value.key else { throw KMSError(.internalError, "the write had an unexpected outcome") }
         return Written(key, token: written.token)
     }

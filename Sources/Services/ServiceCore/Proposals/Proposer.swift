@@ -17,10 +17,11 @@ package struct Proposer: Sendable {
     /// that may stand in the log twice can do without `idempotency`.
     package func propose(
         _ body: KeyCommand.Body, idempotency: Idempotency?, expectedGeneration: UInt64 = 0,
-        overriding clusters: [String] = [], call: inout Call
+        overriding clusters: [String] = [], evenIfCached: Bool = false, call: inout Call
     ) async throws(KMSError) -> Written<CommandOutcome> {
         let entry = try entry(
-            body, idempotency: idempotency, expectedGeneration: expectedGeneration, overriding: clusters, call: &call)
+            body, idempotency: idempotency, expectedGeneration: expectedGeneration, overriding: clusters,
+            evenIfCached: evenIfCached, call: &call)
         let applied = try await core.cluster.submit(entry.payload, to: entry.group, deadline: call.context.deadline)
         return try entry.outcome(applied, call: &call)
     }
@@ -30,21 +31,22 @@ package struct Proposer: Sendable {
     @discardableResult
     package func propose(
         _ body: KeyCommand.Body, idempotencyKey: [UInt8], expectedGeneration: UInt64 = 0,
-        overriding clusters: [String] = [], call: inout Call
+        overriding clusters: [String] = [], evenIfCached: Bool = false, call: inout Call
     ) async throws(KMSError) -> Written<CommandOutcome> {
         let level = clusters.isEmpty ? FeatureLevel.keyLifecycle : FeatureLevel.clusterRecords
         try await core.requireFeatureLevel(level, at: call.admittedPlacement(), in: call.context)
         var request = KeyCommand(body, header: CommandHeader(proposedAt: 0, principal: ""))
         request.header.overriddenClusters = clusters
+        request.header.evenIfCached = evenIfCached
         return try await propose(
             body, idempotency: try idempotency(idempotencyKey, request: KeyCommandCodec.encode(request)),
-            expectedGeneration: expectedGeneration, overriding: clusters, call: &call)
+            expectedGeneration: expectedGeneration, overriding: clusters, evenIfCached: evenIfCached, call: &call)
     }
 
     /// The entry of a caller's command, with the call's record where the group and the audit log allow it.
     package func entry(
         _ body: KeyCommand.Body, idempotency: Idempotency?, expectedGeneration: UInt64 = 0,
-        overriding clusters: [String] = [], call: inout Call
+        overriding clusters: [String] = [], evenIfCached: Bool = false, call: inout Call
     ) throws(KMSError) -> CommandEntry {
         let runtime = try call.admittedPlacement()
         guard !call.context.isDryRun else { throw KMSError(.internalError, "a dry run tried to make a change") }
@@ -52,6 +54,8 @@ package struct Proposer: Sendable {
             proposedAt: core.wallClock(), principal: call.context.principal, idempotency: idempotency,
             expectedGeneration: expectedGeneration)
         header.overriddenClusters = clusters
+        // Below that level no key has caches to disregard, and a replica may not know the field.
+        header.evenIfCached = evenIfCached && runtime.view.featureLevel >= FeatureLevel.cachedDataKeys
         if body.keyName != nil, runtime.view.featureLevel >= FeatureLevel.transitKeys {
             header.expectedKey = KeyID(call.record.keyID)
         }

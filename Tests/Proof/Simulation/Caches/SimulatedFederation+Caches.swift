@@ -6,7 +6,8 @@ import Raft
 /// Operators who set cache policies on the keys that others destroy, and callers who cache data keys of those.
 ///
 /// I81: the longest age on record for a key is never below one that a node has granted.
-/// I82: a cache uses a data key only within its bounds, and so never later than a receipt says.
+/// I82: a cache uses a data key only within its bounds, and so never later than a receipt says. No version of a key
+/// in use ends while caches may seal under it, unless the command says so.
 extension SimulatedFederation {
     private static let cachedTenants = ["acme", "beta"]
 
@@ -68,6 +69,13 @@ extension SimulatedFederation {
             default: .setCaching(key.name, policy)
             }
         request(.lifecycle(command), of: placement.group, at: node)
+    }
+
+    /// True for every third change of a state. It draws nothing.
+    func disregardsCaches(in body: KeyCommand.Body, of group: GroupID, at node: SimulatedNode) -> Bool {
+        guard plan.faults.contains(.caches), case .lifecycle(.changeState) = body, let view = node.view(of: group)
+        else { return false }
+        return view.featureLevel >= FeatureLevel.cachedDataKeys && lastOperation.isMultiple(of: 3)
     }
 
     /// Mostly a key that lives. Destroyed ones are asked for too, because caches outlast them.
@@ -137,6 +145,21 @@ extension SimulatedFederation {
     }
 
     // MARK: Checks
+
+    /// Checks a version that an entry has scheduled or destroyed, by the dates that the entry has left.
+    func followCachedVersions(entryAt index: LogIndex, of known: GroupHistory) {
+        guard case .key(let outcome) = known.outcomes[index], let key = outcome.key, key.caching.longestAge > 0,
+            let command = known.applied[index].flatMap({ try? KeyCommandCodec.decode($0.payload) }),
+            !command.header.evenIfCached, key.versions.contains(where: { !$0.state.isEnding }),
+            case .lifecycle(.changeState(_, let number?, let change)) = command.body, change != .compromise,
+            let version = key.version(number), version.activatedAt != nil, version.expiry == nil,
+            let stop = version.deactivatedAt, let destruction = version.destruction
+        else { return }
+        let ended = destruction.destroyedAt ?? destruction.unusableSince
+        checker.require(
+            ended >= stop + key.caching.longestAge, "I82",
+            "entry \(index.rawValue) has ended version \(number) of \(key.name) while caches may seal under it")
+    }
 
     private func checkLongestAge(of key: Key, in view: KeyView, _ history: CacheHistory) {
         guard let granted = history.granted[key.id], view.position.index >= granted.index else { return }

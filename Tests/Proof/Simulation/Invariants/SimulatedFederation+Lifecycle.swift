@@ -26,6 +26,7 @@ extension SimulatedFederation {
             partnership?.follow(entryAt: history.checked.index, of: known)
             if plan.faults.contains(.objects) { followObjects(entryAt: history.checked.index, of: known) }
             if plan.faults.contains(.clusterRecords) { followClusterRecords(entryAt: history.checked.index, of: known) }
+            if plan.faults.contains(.caches) { followCachedVersions(entryAt: history.checked.index, of: known) }
             if plan.faults.contains(.resources) { followResources(entryAt: history.checked.index, of: known) }
         }
         if plan.faults.contains(.approvals) { checkApprovals(of: known) }

@@ -110,6 +110,7 @@ extension SimulatedFederation {
         header.expectedKey = key
         header.expectedGeneration = generation
         header.overriddenClusters = clusters
+        header.evenIfCached = disregardsCaches(in: body, of: group, at: node)
         let whole = KeyCommand(body, header: header)
         let payload = KeyCommandCodec.encode(whole)
         checker.groups[group]?.wraps.transit.requests[payload] = (whole, now)

@@ -421,5 +421,6 @@ enum PinnedRefusals {
         2621 voterAndNonVoter(number) invalidRequest
         2640 cacheAgeOutOfRange() invalidRequest
         2641 keyNotCacheable(key) invalidKeyState
+        2642 versionStillCached(version,key,name) invalidKeyState
         """
 }
