@@ -18,7 +18,7 @@ struct TopologyCommand: ParsableCommand {
 
         @OptionGroup var topology: TopologyOptions
 
-        @Flag(help: "Exits with 1 if the topology would remove a node or a placement.")
+        @Flag(help: "Exits with 1 if the topology would remove a node, a non-voter or a placement.")
         var refuseRemovals = false
 
         func run() async throws {

@@ -4,12 +4,12 @@ import ClientAPI
 import Glibc
 import ProgramSupport
 
-/// Whether a topology may remove nodes and placements, which cannot be undone.
+/// Whether a topology may remove nodes, non-voters and placements, which cannot be undone.
 struct RemovalConsent: ParsableArguments {
-    @Flag(help: "Changes nothing if the topology would remove a node or a placement.")
+    @Flag(help: "Changes nothing if the topology would remove a node, a non-voter or a placement.")
     var refuseRemovals = false
 
-    @Flag(help: "Removes nodes and placements without asking for confirmation.")
+    @Flag(help: "Removes nodes, non-voters and placements without asking for confirmation.")
     var yes = false
 
     /// Throws unless the plan's removals may go ahead. Returns the only removals that later calls may make, or nil for
