@@ -95,8 +95,8 @@ package struct TurnoverService: Sendable {
             guard let wipe else {
                 let advice =
                     view.holders.contains(where: { $0.node == node })
-                    ? "; \(node) is still a holder: if it is permanently lost, first run `claviger node remove \(node) "
-                        + "--abandon \(node)`" : ""
+                    ? "; \(node) is still a holder: if it is permanently lost, first abandon it with "
+                        + "`claviger node remove \(node)`" : ""
                 throw KMSError(
                     reason: .notFound(.formerHolder),
                     "there is no such former holder: see `claviger placement epochs \(placement)`" + advice)

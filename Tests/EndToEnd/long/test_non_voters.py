@@ -100,7 +100,7 @@ def test_a_non_voter_serves_swaps_roles_and_leaves(site):
     assert "no vote" in site.claviger("report", "residency", "eu", check=False).text
     site.claviger("placement", "verify")
     await_refusal(site, f"{SOUTH} is a non-voter of placement eu", "leadership", "transfer", "eu", "--to", SOUTH)
-    await_refusal(site, f"node remove {SOUTH} --abandon", "placement", "attest-wipe", "eu", SOUTH)
+    await_refusal(site, f"abandon it with `claviger node remove {SOUTH}`", "placement", "attest-wipe", "eu", SOUTH)
 
     apply(site, f"nonVoters: [{NORTH}]")
     roles = {replica["node"]: (replica["isVoter"], replica["isNonVoter"]) for replica in replicas(site, "eu")}

@@ -38,19 +38,22 @@ package struct Visibility: Sendable {
     package func filter(_ all: [Policy], keys: some Sequence<Key>) -> [Policy] {
         // By tenant, because the selectors of hidden tenants never match, and must not be compared with every key.
         var unmatched: [TenantName?: [KeySelector]] = [:]
+        var hiddenSelectors: Set<KeySelector> = []
         for statement in all.flatMap(\.statements) where shows(withoutKeys: statement) == nil {
             unmatched[statement.keys.tenant, default: []].append(statement.keys)
+            hiddenSelectors.insert(statement.keys)
         }
         for key in keys {
             guard !unmatched.isEmpty else { break }
             let target = AccessTarget(key.name, tags: key.tags)
             for tenant in [nil, target.tenant] {
                 guard var selectors = unmatched.removeValue(forKey: tenant) else { continue }
-                selectors.removeAll { $0.matches(target) }
+                let firstMatch = selectors.partition { $0.matches(target) }
+                hiddenSelectors.subtract(selectors[firstMatch...])
+                selectors.removeSubrange(firstMatch...)
                 if !selectors.isEmpty { unmatched[tenant] = selectors }
             }
         }
-        let hiddenSelectors = Set(unmatched.values.joined())
         return all.compactMap { policy in
             var shown = Policy(name: policy.name, version: policy.version, statements: [], changedAt: policy.changedAt)
             shown.statements = policy.statements.filter {

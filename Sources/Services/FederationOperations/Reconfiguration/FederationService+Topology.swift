@@ -9,8 +9,8 @@ import Topology
 /// Changes of the federation. Each returns the steps that are left; all of them for a rehearsal.
 extension FederationService {
     /// Brings the federation as near to a topology as it can be without waiting. `policyProblem` says what is wrong
-    /// with the text of a policy. With `allowedRemovals`, nothing is changed if another removal is needed. With `scope`,
-    /// nothing is changed if there is a difference outside of it.
+    /// with the text of a policy. With `allowedRemovals`, nothing is changed if another removal is needed. With
+    /// `scope`, nothing is changed if there is a difference outside of it.
     package func apply(
         topology text: String, isRehearsal: Bool, repeats: Bool = false, abandoning: [String] = [],
         wording: TopologySteps.Wording = .plain, allowedRemovals: [String]? = nil, scope: TopologyScope? = nil,

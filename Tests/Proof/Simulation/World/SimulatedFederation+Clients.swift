@@ -147,8 +147,8 @@ extension SimulatedFederation {
     }
 
     /// Real nodes wrap anew for each attempt. Here the wrap travels with the call, and another history may have given
-    /// its tenant key's number to other material. That history may also be at a lower feature level. A proposal can wait
-    /// for a leader until after a recovery, so this matters from the disaster on.
+    /// its tenant key's number to other material. That history may also be at a lower feature level. A proposal can
+    /// wait for a leader until after a recovery, so this matters from the disaster on.
     private func couldHaveProposed(_ pending: SimulatedClient.Pending, at node: SimulatedNode) -> Bool {
         let mayHaveTwoHistories = checker.groups[pending.group]?.start != nil || nodes.contains(where: \.isGivenUp)
         guard mayHaveTwoHistories, case .write(let command, _) = pending.call else { return true }
