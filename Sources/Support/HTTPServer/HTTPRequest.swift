@@ -23,7 +23,16 @@ package struct HTTPRequest: Sendable {
     var bodyShare: BodyBudget.Share?
 
     /// The caller's trace. Nil if the header is absent, repeated or malformed, which is no error.
-    package var traceParent: TraceParent? { TraceParent(headerValues: headers[TraceParent.header]) }
+    package var traceParent: TraceParent? {
+        TraceParent(headerValues: headers[TraceParent.header].map(Self.withoutTrailingBlanks))
+    }
+
+    /// Blanks around a header's value are no part of it, but the decoder drops only those before it.
+    private static func withoutTrailingBlanks(_ value: String) -> String {
+        var value = value
+        while value.last == " " || value.last == "\t" { value.removeLast() }
+        return value
+    }
 
     init(head: HTTPRequestHead, caller: HTTPCaller) {
         method = head.method
