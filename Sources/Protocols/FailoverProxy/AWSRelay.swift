@@ -19,7 +19,9 @@ struct AWSRelay: RelayedAPI {
     }
 
     func send(_ head: HTTPRequestHead, body: [UInt8], to node: Upstream) async throws -> HTTPResponse {
-        try await node.send(head, body: body)
+        var head = head
+        head.headers.replaceOrAdd(name: VaultWire.proxyHeader, value: placement)
+        return try await node.send(head, body: body)
     }
 
     func unavailable(_ message: String) -> HTTPResponse { AWSError(.dependencyTimeout, message).response() }

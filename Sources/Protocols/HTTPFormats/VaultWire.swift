@@ -10,6 +10,7 @@ package enum VaultWire {
     package static let indexHeader = "X-Vault-Index"
     package static let idempotencyHeader = "Idempotency-Key"
     /// `claviger proxy` names its placement here. Its machine may be outside the jurisdictions of any other one.
+    /// It does so in the AWS KMS API too, where the header only tells the node that a 500 leads to the next holder.
     package static let proxyHeader = "Claviger-Proxy-Placement"
     /// Marks an error of status 500 or above that another holder would answer too.
     package static let finalHeader = "Claviger-Final"

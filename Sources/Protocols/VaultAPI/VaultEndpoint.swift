@@ -75,7 +75,7 @@ package final class VaultEndpoint: HTTPService {
                 return .readBody(maximumBytes: VaultWire.maximumAnonymousBodyBytes, findings: head)
             }
             try head.requireProxyCovers(secret.placement)
-            let runtime = try services.servedPlacement(secret.placement)
+            let runtime = try services.servedPlacement(secret.placement, isProxied: head.proxyPlacement != nil)
             // An unknown token may be so new that only the quorum has it, so its body is read too.
             let isLarge = request.mayHaveBody(above: VaultWire.maximumAnonymousBodyBytes)
             let isStranger = isLarge ? try caller(with: secret, at: runtime) == nil : false
@@ -113,7 +113,7 @@ package final class VaultEndpoint: HTTPService {
                 throw .invalidToken
             }
             // The body may have taken long, so the placement is checked again.
-            let runtime = try services.servedPlacement(secret.placement)
+            let runtime = try services.servedPlacement(secret.placement, isProxied: head.proxyPlacement != nil)
             guard let caller = try caller(with: secret, at: runtime) else {
                 guard isConfirmed else { return try retryAfterQuorumRead(exchange, head: head, of: runtime) }
                 noteFailure(of: exchange.request, cause: "unknown or ended token")

@@ -2,11 +2,14 @@
 
 import json
 import re
+import threading
 from collections.abc import Iterator
+from concurrent.futures import ThreadPoolExecutor
 from dataclasses import replace
 
 import pytest
 from audit_searches import records
+from aws_site import refused, three_nodes
 from generated_secrets import await_further_versions
 from vault_site import VaultSite
 
@@ -73,6 +76,43 @@ def test_the_proxy_passes_the_excluded_node_by(site):
         caller = replace(direct, url=url)
         caller.post("secret/data/db", {"data": {"password": "first"}}).ok()
         assert caller.get("secret/data/db").data["data"] == {"password": "first"}
+
+
+def test_an_aws_call_is_refused_so_that_a_proxy_goes_on_and_a_client_learns_where(site):
+    kms = site.client(site.user("eu/signed"), site.url(EXCLUDED))
+    assert refused("UnrecognizedClient", kms.list_keys).endswith("It is served in: eu-central, eu-north.")
+
+    as_proxy = {"Claviger-Proxy-Placement": "eu"}
+    kms.meta.events.register("before-send", lambda request, **_: request.headers.update(as_proxy))
+    assert "Try another holder" in refused("KMSInternal", kms.list_keys)
+
+
+def test_no_aws_call_through_the_proxy_fails_while_its_node_is_excluded(start_federation, tmp_path):
+    file = three_nodes(tmp_path)
+    text = file.read_text().replace("{cloud: aws, jurisdictions: [EU]}", "{cloud: aws, jurisdictions: [CH]}")
+    file.write_text(text.replace("eu: {jurisdictions: [EU],", "eu: {jurisdictions: [EU, CH],"))
+    site = VaultSite(start_federation(file))
+    topology = site.folder / "topology.yaml"
+    topology.write_text(topology.read_text().replace("replicas: 3,", "replicas: 3, servePlaintextAt: [EU],"))
+    user = site.user()
+    is_over = threading.Event()
+
+    with site.proxy("--balance first") as url, ThreadPoolExecutor() as pool:
+        kms = site.client(user, url)
+        key = kms.create_key()["KeyMetadata"]["KeyId"]
+
+        def encrypt() -> None:
+            while not is_over.is_set():
+                kms.encrypt(KeyId=key, Plaintext=b"x")
+
+        callers = [pool.submit(encrypt) for _ in range(2)]
+        try:
+            site.claviger("topology apply topology.yaml --yes")
+            wait_for("the node is excluded", lambda: site.request(EXCLUDED, "GET", "/healthz/eu")[0] != 200)
+        finally:
+            is_over.set()
+        for caller in callers:
+            caller.result()
 
 
 def test_values_are_generated_only_where_they_may_be_seen(site):

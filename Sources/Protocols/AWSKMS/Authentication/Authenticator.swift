@@ -56,10 +56,10 @@ final class Authenticator: Sendable {
         } catch {
             switch error.reason {
             case .notFound: throw Self.unknownRegion
-            case .servedAt:
+            case .servedAt(let endpoints) where !head.isProxied:
+                let serving = regions(serving: name, among: endpoints)
                 throw AWSError(
-                    .unrecognizedClient,
-                    "This node does not serve placement \(name). Its holders are in: \(regions(holding: name)).")
+                    .unrecognizedClient, "This node does not serve placement \(name). It is served in: \(serving).")
             default: throw AWSError(.kmsInternal, "This node cannot serve placement \(name) now. Try another holder.")
             }
         }
@@ -101,9 +101,13 @@ final class Authenticator: Sendable {
         }
     }
 
-    private func regions(holding name: PlacementName) -> String {
+    /// The endpoints from a node that is no holder include holders that may not see plaintext, so those are left out.
+    private func regions(serving name: PlacementName, among endpoints: [String]) -> String {
         let state = core.directory.state
-        let regions = state.groups(of: name).flatMap(\.replicas).compactMap { state.node(replica: $0)?.region }
-        return Set(regions).sorted().joined(separator: ", ")
+        guard let rule = state.placement(name) else { return "" }
+        let holders = state.groups(of: name).flatMap(\.holders).compactMap { state.node(replica: $0) }
+        let regions = holders.filter { endpoints.contains($0.apiEndpoint) }.map(\.region)
+        let permitted = regions.filter { state.region(named: $0).map(rule.permitsPlaintext(region:)) ?? false }
+        return Set(permitted).sorted().joined(separator: ", ")
     }
 }

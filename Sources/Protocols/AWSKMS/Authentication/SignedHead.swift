@@ -13,6 +13,9 @@ package struct SignedHead: Sendable {
     private let timestamp: String
     private let headers: HTTPHeaders
 
+    /// A proxy asks the next holder after a 500, but passes a 400 on.
+    var isProxied: Bool { headers.contains(name: VaultWire.proxyHeader) }
+
     /// `now` is in seconds since 1970.
     package init(_ headers: HTTPHeaders, now: Int64) throws(AWSError) {
         guard let text = headers.first(name: "authorization") else {

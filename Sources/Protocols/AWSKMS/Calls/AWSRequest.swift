@@ -81,10 +81,18 @@ final class AWSRequest: IncomingCall {
             error = AWSError(.kmsInternal, "This node is out of service for a drill. Try another holder.")
         case .failure(.fenced): error = AWSError(.kmsInternal, "This node is fenced. Try another holder.")
         case .failure(.tooManyCalls): error = AWSError(.throttling, "Too many calls are running at this node.")
+        case .failure(.error(let cause)) where isForNextHolder(cause):
+            error = AWSError(.kmsInternal, "This node no longer serves the placement. Try another holder.")
         case .failure(.error(let cause)):
             error = cause.code == .auditUnavailable ? AWSError(cause) : prepared ?? AWSError(cause)
         }
         exchange.respond(error.response(requestID: context.requestID))
+    }
+
+    /// The placement's rule can exclude this node while a call runs. A proxy must then go on to the next holder.
+    private func isForNextHolder(_ cause: KMSError) -> Bool {
+        guard case .servedAt = cause.reason, let head = exchange.request.findings as? SignedHead else { return false }
+        return head.isProxied
     }
 
     // MARK: IncomingCall

@@ -61,7 +61,7 @@ struct VaultCall: Sendable {
     /// caller has seen, and its answer has `X-Vault-Index`.
     func enter(_ placement: PlacementName) async throws -> PlacementRuntime {
         try head.requireProxyCovers(placement)
-        let runtime = try services.servedPlacement(placement)
+        let runtime = try services.servedPlacement(placement, isProxied: head.proxyPlacement != nil)
         request.answerFrom(runtime)
         guard request.lags(at: runtime) else { return runtime }
         guard await services.quorumReads.confirm(runtime) || !request.lags(at: runtime) else {

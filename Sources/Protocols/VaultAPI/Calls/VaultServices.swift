@@ -41,8 +41,8 @@ final class VaultServices: Sendable {
     }
 
     /// The placement, if this node may serve its plaintext now. A stale holder serves nothing, because it may have
-    /// missed a revocation.
-    func servedPlacement(_ name: PlacementName) throws(VaultError) -> PlacementRuntime {
+    /// missed a revocation. A proxy asks the next holder after a 503, but passes a 403 on.
+    func servedPlacement(_ name: PlacementName, isProxied: Bool = false) throws(VaultError) -> PlacementRuntime {
         do throws(KMSError) {
             let runtime = try core.runtime(of: name)
             _ = try core.requireFresh(runtime, now: monotonicNow())
@@ -50,7 +50,8 @@ final class VaultServices: Sendable {
         } catch {
             switch error.reason {
             case .notFound: throw .denied("there is no placement \(name)")
-            case .servedAt: throw .denied("this node does not serve placement \(name); call one of its holders")
+            case .servedAt where !isProxied:
+                throw .denied("this node does not serve placement \(name); call one of its holders")
             default: throw .unavailable("this node cannot serve placement \(name) now; try another holder")
             }
         }
