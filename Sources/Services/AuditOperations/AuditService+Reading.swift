@@ -29,6 +29,11 @@ package struct AuditPage: Sendable {
     package var hasMore = false
     /// Whether policies may hide records from the caller that meet the query.
     package var isPartial = false
+    /// If the log has lost its beginning, the time of `first` in milliseconds since 1970. Zero if it is not known.
+    package var firstTime: Int64 = 0
+    /// Records after `first` that this read has found to be in no file.
+    package var missing: [ClosedRange<Int64>] = []
+    package var recordsTraces = false
     package let log: [UInt8]
     /// The ends of the whole log.
     package let first: Int64
@@ -49,6 +54,7 @@ extension AuditService {
                 try $0.page(for: query, last: last, visible: access.visible, by: index)
             }
             page.isPartial = access.isPartial
+            page.recordsTraces = core.directory.featureLevel >= FeatureLevel.traces
             // An export of a part says nothing about whether the placement's records are kept elsewhere.
             if !page.isPartial { noteExport(of: page, for: query, by: context.principal) }
             let ownActions = [Action.readAudit.rawValue, HeadStatement.action]
@@ -140,6 +146,7 @@ extension AuditArchive {
         var page = AuditPage(
             next: query.newestFirst ? after : max(after, through), log: oldest.log, first: oldest.start.sequence + 1,
             last: last)
+        if page.first > 1, let record = (try? row(page.first))?.record { page.firstTime = record.time / 1_000_000 }
         var search = RowSearch(query.filter, after: after, through: through)
         search.newestFirst = query.newestFirst
         let hasConditions = !search.conditions.isEmpty
@@ -162,6 +169,7 @@ extension AuditArchive {
             let isAtRowLimit = !hasConditions && rows == Self.maximumRows
             return page.records.count < limit && bytes < Self.pageBytes && !isAtRowLimit
         }
+        page.missing = progress.missing
         guard let reached = progress.stoppedAt else { return page }
         page.next = query.newestFirst ? reached - 1 : reached
         page.hasMore = query.newestFirst ? page.next > after : page.next < through

@@ -129,7 +129,9 @@ struct AuditCommandTests {
             try await auditor.run("prune eu --older-than \(age) --traceparent 00-\(trace)-00f067aa0ba902b7-01")
         }
         try await auditor.run(files, code: 1, says: "are missing, and were not pruned")
-        #expect(try await auditor.run("search eu --action encrypt").isEmpty)
+        let lines = try await auditor.run("search eu --action encrypt").split(separator: "\n")
+        let notes = lines.filter { $0.hasPrefix("claviger: node eu-") && $0.contains(" has no records before ") }
+        #expect(!notes.isEmpty && notes == lines)
         try await auditor.run("search eu --action audit.prune", says: "operator/admin  records ")
         try await auditor.run("search eu --action audit.prune --trace-id \(trace)", says: "audit.prune")
         try await auditor.run("verify eu \(Self.proof)", says: "intact")

@@ -132,6 +132,24 @@ struct AuditIndexTests {
         ]
     }
 
+    @Test func `a search names the wanted records that no file has`() async throws {
+        let log = try await IndexedLog.filled()
+        let index = try log.catchUp()
+        func missing(after: Int64, through: Int64) throws -> [ClosedRange<Int64>] {
+            let search = RowSearch(AuditFilter(), after: after, through: through)
+            let progress = try index.search(search) { _, _ in true }
+            return progress.missing
+        }
+        #expect(try missing(after: 0, through: log.last).isEmpty)
+
+        try FileManager.default.removeItem(atPath: log.files.directory + "/audit-00000000000000000151.sqlite")
+
+        #expect(try missing(after: 0, through: log.last) == [151...155])
+        #expect(try missing(after: 152, through: 154) == [153...154])
+        #expect(try missing(after: 0, through: 150).isEmpty)
+        #expect(try missing(after: 155, through: log.last).isEmpty)
+    }
+
     @Test("A search finds what reading every record finds: without an index, with a part of it, and with all")
     func agreesWithScan() async throws {
         let log = try await IndexedLog.filled()

@@ -23,6 +23,8 @@ package struct RowSearchProgress: Sendable {
     package internal(set) var stoppedAt: Int64?
     /// How many rows it had to read.
     package internal(set) var rowsRead = 0
+    /// The wanted rows that should follow a file which the search has opened, and that no file has.
+    package internal(set) var missing: [ClosedRange<Int64>] = []
 }
 
 extension AuditIndex {
@@ -50,7 +52,9 @@ extension AuditIndex {
         progress: inout RowSearchProgress, _ body: (BorrowedRow, SearchedFields) -> Bool
     ) throws {
         let first = max(span.first, search.after + 1)
-        let last = min(span.last, search.through, try Self.lastRecord(in: log))
+        let end = min(span.last, search.through)
+        let last = min(end, try Self.lastRecord(in: log))
+        if last < end, first <= end { progress.missing.append(max(first, last + 1)...end) }
         guard first <= last else { return }
         let usesIndex = !search.conditions.isEmpty && last - first + 1 >= limits.fewestRecords
         var index = usesIndex ? open(span, of: log) : nil

@@ -55,6 +55,8 @@ struct AuditFollower {
     var metrics = ExportMetrics()
     /// Whether a log that the cursor does not know is followed from its end.
     var beginsAtEnd = false
+    /// Whether the user is told which records the logs lack.
+    var notesGaps = false
     private var unconfirmed: [AuditSource: Advance] = [:]
     private var troubles: [AuditSource: Trouble] = [:]
 
@@ -273,7 +275,7 @@ struct AuditFollower {
             request.after = position(in: source)?.sequence ?? 0
             let (page, records) =
                 if let fetched, read?.after == request.after { fetched } else {
-                    try await source.page(request, by: client)
+                    try await source.page(request, notingGaps: notesGaps, by: client)
                 }
             guard let place = position(in: source) else { return (page, records) }
             guard place.log == Hexadecimal.encode(page.log) else {

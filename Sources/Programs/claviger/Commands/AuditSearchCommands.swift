@@ -48,7 +48,7 @@ extension AuditCommand {
 
         func run() async throws {
             try await selection.scope.federation.use { client in
-                let sources = try await selection.scope.sources(by: client)
+                let sources = try await selection.scope.sources(notingGaps: true, by: client)
                 let console = ConsoleDestination(format: selection.format)
                 let view = selection.makeEventView()
                 let destination: any AuditDestination = if let view { view } else { console }
@@ -60,7 +60,7 @@ extension AuditCommand {
                 for source in sources {
                     var found: [ExportedRecord] = []
                     try await failures.attempt(source) {
-                        follower.cursor[source] = try await source.read(backwards, by: client) {
+                        follower.cursor[source] = try await source.read(backwards, notingGaps: true, by: client) {
                             found += selection.events ? $0.filter(selection.conditions.isEvent) : $0
                             return found.count < recordsPerLog
                         }
@@ -108,7 +108,9 @@ extension AuditCommand {
                 }
                 var follower = AuditFollower(
                     client: client, request: selection.conditions.request, destination: destination)
-                let failures = try await follower.catchUp(with: try await selection.scope.sources(by: client))
+                follower.notesGaps = true
+                let sources = try await selection.scope.sources(notingGaps: true, by: client)
+                let failures = try await follower.catchUp(with: sources)
                 try view?.printAll()
                 try failures.finish()
                 if destination.isEmpty { try selection.explainEmptyResult() }

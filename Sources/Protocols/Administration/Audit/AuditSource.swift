@@ -22,9 +22,11 @@ package struct AuditSource: Hashable, Sendable, CustomStringConvertible {
     package var description: String { placement.isEmpty ? "node \(node)" : "node \(node), placement \(placement)" }
 
     /// The logs to ask. Those of a node alone begin with its records of no placement.
-    package static func all(of placement: String?, at nodes: [String] = [], by client: FailoverClient) async throws
-        -> [AuditSource]
-    {
+    ///
+    /// With `notingGaps`, here and below, the user is told which records a search cannot see.
+    package static func all(
+        of placement: String?, at nodes: [String] = [], notingGaps: Bool = false, by client: FailoverClient
+    ) async throws -> [AuditSource] {
         let known = try await client.describeFederation()
         let asked = nodes.isEmpty && !client.asksOthers ? [known.answeredBy] : Set(nodes).sorted()
         let names = known.nodes.map(\.name)
@@ -40,10 +42,11 @@ package struct AuditSource: Hashable, Sendable, CustomStringConvertible {
                 return ([""] + held).map { AuditSource(node: node, placement: $0) }
             }
         }
-        guard let holders = known.placements.first(where: { $0.name == placement })?.auditedHolders else {
+        guard let found = known.placements.first(where: { $0.name == placement }) else {
             throw Self.unknown("placement", placement, among: known.placements.map(\.name))
         }
-        return (asked.isEmpty ? holders : asked).map { AuditSource(node: $0, placement: placement) }
+        if notingGaps, asked.isEmpty { SearchGaps.noteFormerHolders(of: found) }
+        return (asked.isEmpty ? found.auditedHolders : asked).map { AuditSource(node: $0, placement: placement) }
     }
 
     private static func unknown(_ kind: String, _ name: String, among known: [String]) -> CommandFailure {
@@ -55,7 +58,7 @@ package struct AuditSource: Hashable, Sendable, CustomStringConvertible {
     }
 
     /// One page, and its records.
-    package func page(_ request: Request, by client: FailoverClient) async throws -> (
+    package func page(_ request: Request, notingGaps: Bool = false, by client: FailoverClient) async throws -> (
         page: Page, records: [ExportedRecord]
     ) {
         var request = request
@@ -75,6 +78,7 @@ package struct AuditSource: Hashable, Sendable, CustomStringConvertible {
             return entry
         }
         if page.partial { PartialNotice.give(about: "records of placement \(placement)") }
+        if notingGaps { SearchGaps.note(in: page, for: request) }
         let lists = AuditFilter(listsOf: request.conditions)
         return (page, records.filter { lists.matches($0.record) })
     }
@@ -82,12 +86,13 @@ package struct AuditSource: Hashable, Sendable, CustomStringConvertible {
     /// Page after page, up to where the log ended at the first, for as long as the body returns true. Returns that end.
     @discardableResult
     package func read(
-        _ request: Request, by client: FailoverClient, _ body: ([ExportedRecord]) async throws -> Bool
+        _ request: Request, notingGaps: Bool = false, by client: FailoverClient,
+        _ body: ([ExportedRecord]) async throws -> Bool
     ) async throws -> AuditCursor.Place {
         var request = request
         var end: AuditCursor.Place?
         while true {
-            let (page, records) = try await self.page(request, by: client)
+            let (page, records) = try await self.page(request, notingGaps: notingGaps, by: client)
             let place = end ?? AuditCursor.Place(page, sequence: page.last)
             guard try await body(records), page.truncated else { return place }
             end = place

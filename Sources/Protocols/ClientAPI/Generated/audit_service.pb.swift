@@ -152,7 +152,31 @@ package nonisolated struct Claviger_V1_ReadAuditResponse: Sendable {
   /// Whether policies may hide records from the caller that meet the conditions. Heads cannot prove such an answer.
   package var partial: Bool = false
 
+  /// If `first` is above 1, the time of that record in milliseconds since 1970. 0 if it is not known. Nodes before 0.3
+  /// send neither this field nor the next two.
+  package var firstTime: Int64 = 0
+
+  /// Records after `first` that this read has found to be in no file.
+  package var missing: [Claviger_V1_ReadAuditResponse.RecordRange] = []
+
+  /// Whether the federation's feature level lets the node record traces.
+  package var recordsTraces: Bool = false
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package nonisolated struct RecordRange: Sendable {
+    // SwiftProtobuf.Message conformance is added in an extension below. See the
+    // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+    // methods supported on all messages.
+
+    package var first: Int64 = 0
+
+    package var last: Int64 = 0
+
+    package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+    package init() {}
+  }
 
   package init() {}
 }
@@ -475,7 +499,7 @@ nonisolated extension Claviger_V1_ReadAuditRequest: SwiftProtobuf.Message, Swift
 
 nonisolated extension Claviger_V1_ReadAuditResponse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".ReadAuditResponse"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}records\0\u{1}next\0\u{1}truncated\0\u{1}node\0\u{1}log\0\u{1}first\0\u{1}last\0\u{2}!partial\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}records\0\u{1}next\0\u{1}truncated\0\u{1}node\0\u{1}log\0\u{1}first\0\u{1}last\0\u{2}!partial\0\u{3}first_time\0\u{1}missing\0\u{3}records_traces\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -491,6 +515,9 @@ nonisolated extension Claviger_V1_ReadAuditResponse: SwiftProtobuf.Message, Swif
       case 6: try { try decoder.decodeSingularInt64Field(value: &self.first) }()
       case 7: try { try decoder.decodeSingularInt64Field(value: &self.last) }()
       case 40: try { try decoder.decodeSingularBoolField(value: &self.partial) }()
+      case 41: try { try decoder.decodeSingularInt64Field(value: &self.firstTime) }()
+      case 42: try { try decoder.decodeRepeatedMessageField(value: &self.missing) }()
+      case 43: try { try decoder.decodeSingularBoolField(value: &self.recordsTraces) }()
       default: break
       }
     }
@@ -521,6 +548,15 @@ nonisolated extension Claviger_V1_ReadAuditResponse: SwiftProtobuf.Message, Swif
     if self.partial != false {
       try visitor.visitSingularBoolField(value: self.partial, fieldNumber: 40)
     }
+    if self.firstTime != 0 {
+      try visitor.visitSingularInt64Field(value: self.firstTime, fieldNumber: 41)
+    }
+    if !self.missing.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.missing, fieldNumber: 42)
+    }
+    if self.recordsTraces != false {
+      try visitor.visitSingularBoolField(value: self.recordsTraces, fieldNumber: 43)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -533,6 +569,44 @@ nonisolated extension Claviger_V1_ReadAuditResponse: SwiftProtobuf.Message, Swif
     if lhs.first != rhs.first {return false}
     if lhs.last != rhs.last {return false}
     if lhs.partial != rhs.partial {return false}
+    if lhs.firstTime != rhs.firstTime {return false}
+    if lhs.missing != rhs.missing {return false}
+    if lhs.recordsTraces != rhs.recordsTraces {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Claviger_V1_ReadAuditResponse.RecordRange: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = Claviger_V1_ReadAuditResponse.protoMessageName + ".RecordRange"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}first\0\u{1}last\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularInt64Field(value: &self.first) }()
+      case 2: try { try decoder.decodeSingularInt64Field(value: &self.last) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if self.first != 0 {
+      try visitor.visitSingularInt64Field(value: self.first, fieldNumber: 1)
+    }
+    if self.last != 0 {
+      try visitor.visitSingularInt64Field(value: self.last, fieldNumber: 2)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Claviger_V1_ReadAuditResponse.RecordRange, rhs: Claviger_V1_ReadAuditResponse.RecordRange) -> Bool {
+    if lhs.first != rhs.first {return false}
+    if lhs.last != rhs.last {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -18,7 +18,7 @@ enum AuditRoutes {
         Route("audit/search", fields: scope + ["conditions", "places", "limit"]) { call in
             let conditions = try conditions(of: call)
             let step = try await AuditSearch(
-                of: sources(of: call), from: places(of: call), for: conditions,
+                of: sources(of: call, notingGaps: true), from: places(of: call), for: conditions,
                 limit: call.number("limit", in: 1...200) ?? 50, by: call.client)
             if step.rows.isEmpty, step.next == nil, try places(of: call).isEmpty {
                 try worded { try conditions.explainEmptyResult(in: call.optionalText("placement")) }
@@ -36,13 +36,13 @@ enum AuditRoutes {
         },
     ]
 
-    private static func sources(of call: RouteCall) async throws -> [AuditSource] {
+    private static func sources(of call: RouteCall, notingGaps: Bool = false) async throws -> [AuditSource] {
         let placement = try call.optionalText("placement")
         let nodes = try call.texts("nodes")
         guard placement != nil || !nodes.isEmpty else {
             throw ClientError(.invalidRequest, "a placement or a node is required")
         }
-        return try await AuditSource.all(of: placement, at: nodes, by: call.client)
+        return try await AuditSource.all(of: placement, at: nodes, notingGaps: notingGaps, by: call.client)
     }
 
     private static func places(of call: RouteCall) throws -> [LogPlace] {

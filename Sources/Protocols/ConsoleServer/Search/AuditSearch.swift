@@ -100,14 +100,14 @@ struct AuditSearch: Encodable {
         request.newestFirst = true
         request.limit = UInt32(count)
         request.through = place?.sequence ?? 0
-        var (page, records) = try await source.page(request, by: client)
+        var (page, records) = try await source.page(request, notingGaps: true, by: client)
         var part = Part(end: LogPlace(source, page, sequence: page.last), records: records)
         guard part.end.log == place?.log ?? part.end.log else {
             throw ClientError(.stale, "the node has a new audit log since this search began")
         }
         while page.truncated, part.records.count < count, .now < deadline {
             request.through = page.next
-            (page, records) = try await source.page(request, by: client)
+            (page, records) = try await source.page(request, notingGaps: true, by: client)
             part.records += records
         }
         guard page.truncated else { return part }

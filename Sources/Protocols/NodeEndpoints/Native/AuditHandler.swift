@@ -37,6 +37,14 @@ package struct AuditHandler: NativeHandler {
             reply.first = page.first
             reply.last = page.last
             reply.partial = page.isPartial
+            reply.firstTime = page.firstTime
+            reply.missing = page.missing.map { numbers in
+                var range = Claviger_V1_ReadAuditResponse.RecordRange()
+                range.first = numbers.lowerBound
+                range.last = numbers.upperBound
+                return range
+            }
+            reply.recordsTraces = page.recordsTraces
             return try encode(reply)
         case .heads:
             let request: Claviger_V1_AuditHeadsRequest = try decode(call)
