@@ -127,6 +127,24 @@ def test_an_interrupted_restore_is_replaced_or_abandoned_or_goes_on_at_another_n
     site.expect_opens("orders", "--identity app")
 
 
+def test_operators_get_no_answer_from_half_of_the_rows(site: RestoreSite) -> None:
+    fill(site, 2200)
+    backup = site.back_up()
+    site.lose_everything()
+    restore = site.release()
+    interrupt(site, restore, backup)
+
+    reads = ["report keys eu", "key list eu", "key show eu/acme/orders", "backup status eu", "placement epochs eu"]
+    for line in [*reads, "credential revoke eu/acme shop", "key disable eu/acme/orders"]:
+        site.told(f"{line} --timeout 1", "placement eu is being restored")
+    for line in ["federation status", "placement show eu", "placement verify", "audit search eu", "approval list eu"]:
+        site.insist(line)
+    assert "claviger restore eu" in site.refusal("doctor")
+
+    site.claviger(f"{restore} --yes")
+    site.insist("report keys eu")
+
+
 def test_whoever_finishes_a_restore_keeps_its_hold(site: RestoreSite) -> None:
     fill(site, 2200)
     backup = site.back_up()
@@ -217,7 +235,12 @@ def test_a_second_restore_is_refused_while_the_first_is_running(site: RestoreSit
     site.lose_everything()
     with asking(site, site.release(NODES[0])) as first, asking(site, site.release(NODES[1])) as second:
         first.agree()
-        wait_for("the first has begun", lambda: site.claviger("key show eu/acme/orders", check=False).code == 0)
+
+        def has_begun() -> bool:
+            said = site.claviger("placement open eu", check=False).stderr
+            return "only partly restored" in said or first.process.poll() is not None
+
+        wait_for("the first has begun", has_begun)
         second.agree()
         outcomes = sorted([first.outcome(), second.outcome()])
     assert [code for code, _ in outcomes] == [0, 1], outcomes

@@ -1,5 +1,6 @@
 import Administration
 import ClientAPI
+import ProgramSupport
 import Topology
 
 /// The policies that a topology gives its placements under `policy`. They are stored where a placement has none yet;
@@ -44,6 +45,12 @@ struct InitialPolicies {
                     _ = try await client.putPolicy(placement: placement, name: Self.name, document: text)
                     break
                 } catch {
+                    if error.code == .stale, await isBeingRestored(placement) {
+                        Console.complain(
+                            "warning: policy \(Self.name) of placement \(placement) is not stored, because the "
+                                + "placement gets its policies from a restore or a recovery that is unfinished")
+                        break
+                    }
                     // The client itself refuses a placement until its next look at the federation.
                     guard Self.isTemporary(error) || error.code == .invalidRequest && !isKnown,
                         ContinuousClock.now < limit
@@ -56,6 +63,11 @@ struct InitialPolicies {
                 }
             }
         }
+    }
+
+    private func isBeingRestored(_ placement: String) async -> Bool {
+        guard let state = try? await client.restoreState(of: placement) else { return false }
+        return state.knownStage == .loading || state.knownStage == .redoing
     }
 
     /// Whether a placement that is being set up can answer so.

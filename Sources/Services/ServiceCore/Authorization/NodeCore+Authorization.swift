@@ -84,13 +84,19 @@ extension NodeCore {
             return try authorize(AccessTarget(placement: runtime.name), call: &call)
         }
         try requireJurisdiction(in: runtime.name, call: &call)
+        if let stage = runtime.view.rules.stage, !stage.serves(call.action) { try refuse(in: stage, call: &call) }
         call.allow(by: role)
     }
 
     /// Refuses all but operators until the placement has opened after a restore or a recovery, because its policies
-    /// and grants may be ones that were withdrawn since.
+    /// and grants may be ones that were withdrawn since. Operators are refused what the stage does not serve.
     package func requireOpen(in stage: Restoration.Stage?, call: inout Call) throws(KMSError) {
-        guard let stage, !access.isOperator(in: call.context) else { return }
+        guard let stage else { return }
+        if stage.serves(call.action), access.isOperator(in: call.context) { return }
+        try refuse(in: stage, call: &call)
+    }
+
+    private func refuse(in stage: Restoration.Stage, call: inout Call) throws(KMSError) {
         guard let placement = try call.enteredPlacement().view.placement else { return }
         call.record.decision = .deny
         call.record.rules = ["restore"]
@@ -128,6 +134,18 @@ extension NodeCore {
         throw KMSError(
             reason: .rateLimited(refusal.limit.scope, retryAfterMilliseconds: refusal.waitMilliseconds),
             "\(limit) is reached; retry in \(refusal.waitMilliseconds) ms")
+    }
+}
+
+extension Restoration.Stage {
+    /// Whether anybody is served this action. Until the placement is held, its rows are incomplete or lack the redo, so
+    /// an answer from them would be wrong. What remains is the restore itself, its approvals, and the audit log, from
+    /// which a redo is made.
+    fileprivate func serves(_ action: Action) -> Bool {
+        switch action {
+        case .restoreBackup, .recoverPlacement, .approve, .listApprovals, .readAudit: true
+        default: self == .held
+        }
     }
 }
 
