@@ -103,7 +103,16 @@ private struct TopologyFile {
     func plan(_ client: FailoverClient, abandoning: [String] = []) async throws
         -> (change: FederationChange, scope: Claviger_V1_TopologyScope?)
     {
-        let plan = try await client.applyTopology(text, dryRun: true, repeats: true, abandoning: abandoning)
+        let plan: FederationChange.Answer
+        do throws(ClientError) {
+            plan = try await client.applyTopology(text, dryRun: true, repeats: true, abandoning: abandoning)
+        } catch {
+            // A node calls the text "topology" where it cannot read it. This program could, so the node is older.
+            guard error.code == .invalidRequest, error.message.hasPrefix("topology:") else { throw error }
+            throw CommandFailure(
+                "\(error)\n\(path) is valid, but the node runs an older release that cannot read it: upgrade all "
+                    + "nodes, then run `claviger federation upgrade`")
+        }
         let policies = try await InitialPolicies(client: client, topology: topology).plan()
         return (FederationChange(plan, file: path, policies: policies), plan.hasScope ? plan.scope : nil)
     }
