@@ -143,7 +143,7 @@ final class CallRace {
             core.noteAnswer(from: link, on: request.route)
             finish(.success(message))
         case .failure(let status):
-            let verdict = AttemptVerdict(status)
+            let verdict = AttemptVerdict(status, to: request)
             if let trace = request.trace, let name = status.metadata[ErrorMetadata.code],
                 let code = ClientError.Code(rawValue: name)
             {

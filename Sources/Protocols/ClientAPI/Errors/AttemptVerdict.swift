@@ -9,6 +9,14 @@ enum AttemptVerdict: Equatable {
     /// Another holder is asked, and this one is avoided for a while.
     case elsewhereAndAvoid
 
+    /// A survivor that lacks an epoch key answers a recovery with `sealed`. No other node is asked in its place, and
+    /// only the operator can bring the key back.
+    init(_ status: GRPCStatus, to request: CallRace.Request) {
+        self.init(status)
+        guard request.method == RecoveryMethod.recover.path, case .node = request.route else { return }
+        if status.metadata[ErrorMetadata.code] == ClientError.Code.sealed.rawValue { self = .final }
+    }
+
     init(_ status: GRPCStatus) {
         if let name = status.metadata[ErrorMetadata.code], let code = ClientError.Code(rawValue: name) {
             switch code {
