@@ -217,6 +217,10 @@ def test_a_log_whose_epoch_key_is_lost_is_not_taken(site):
 
     for options in [[], ["--hold"]]:
         await_refusal(site, f"recovers from node {WEST}", "placement", "recover", "eu", "--yes", *options)
+    # A command that repeats the refused call would outlast the test's patience.
+    refused = site.claviger("placement", "recover", "eu", "--yes", "--timeout", "3600", check=False)
+    assert "sealed: the non-voter" in refused.stderr, refused.stderr
+    assert "`claviger node rejoin NODE --keep-stores`" in refused.stderr
     site.kill(SOUTH)
     insist(site, "placement", "recover", "eu", "--yes")
 

@@ -36,6 +36,13 @@ struct NonVoterJudgementTests {
             quorumFindings(down: ["n1", "n2"]) == ["failure 1 of 3 voters work: there is no majority, so writes fail"])
     }
 
+    @Test func `the advice to recover from non-voters says what to do without an epoch key`() {
+        let alone = sample(down: ["n0", "n1", "n2"]).advice(.quorum, "eu")
+        let withVoter = sample(down: ["n1", "n2"]).advice(.quorum, "eu")
+        #expect(alone.contains("lack an epoch key") && alone.contains("'claviger node rejoin NODE --keep-stores'"))
+        #expect(withVoter.hasSuffix("'claviger placement recover eu'"))
+    }
+
     private func drill(_ region: String, voters: [String], broken: String = "") throws -> DrillPlan {
         let places = [("a", "west"), ("b", "central"), ("c", "north"), ("a2", "west"), ("d", "south"), ("e", "east")]
         let nodes = places.map { DrillPlan.Node(name: $0.0, region: $0.1, problem: $0.0 == broken ? "is down" : nil) }

@@ -97,6 +97,10 @@ struct RecoveryAdvice {
         var commands = isDirectoryDown ? [recoverDirectory] : []
         commands += group.fencedCopies.map { "'claviger node rejoin \($0) --keep-stores'" }
         commands.append("'claviger placement recover \(group.name)'")
-        return "run " + commands.joined(separator: ", then ")
+        let steps = "run " + commands.joined(separator: ", then ")
+        guard (group.survivors + group.fencedCopies).allSatisfy(group.group.nonVoters.contains) else { return steps }
+        return "\(steps). Only non-voters have its data, so that is refused if they lack an epoch key. In that case, "
+            + "start a voter with its disk and, if it is fenced, run 'claviger node rejoin NODE --keep-stores'; "
+            + "or else restore a backup"
     }
 }

@@ -37,10 +37,9 @@ struct NonVoterRecovery {
     }
 
     private func problem(lacking number: EpochNumber, _ survey: SurvivorSurvey) -> String {
-        let state = core.directory.state
         let receipts = runtime.view.epoch(number)?.receipts ?? []
-        let recorded = receipts.compactMap { state.node(ReplicaID($0.replica).node)?.name }.filter { $0 != core.node }
-        let owners = recorded.isEmpty ? survey.lost.map(\.node) : recorded
+        let recorded = receipts.map(\.replica).filter { ReplicaID($0).node != core.cluster.replica.node }
+        let owners = recorded.isEmpty ? survey.lost.map(\.replica.rawValue) : recorded
         let others = survey.survivors.dropFirst().filter { $0.log.last != .zero }
         let alternative =
             others.first.map {
@@ -48,7 +47,21 @@ struct NonVoterRecovery {
                     + "writes after entry \($0.log.last.index.rawValue)"
             } ?? "set the disk of node \(core.node) aside and restore a backup"
         return "the non-voter \(core.node) has the most advanced log, but that log needs the key of epoch \(number), "
-            + "which no survivor has given it: bring one of \(owners.joined(separator: ", ")) back and retry; or "
+            + "which no survivor has given it: \(core.directory.state.adviceToBringBack(owners)), and retry; or "
             + alternative
+    }
+}
+
+extension DirectoryState {
+    /// How one of these replicas becomes a survivor. To start a node that was fenced since is not enough.
+    func adviceToBringBack(_ replicas: [UInt64]) -> String {
+        func names(of listed: [UInt64]) -> String {
+            listed.compactMap { node(ReplicaID($0).node)?.name }.joined(separator: ", ")
+        }
+        let advice = "bring one of \(names(of: replicas)) back"
+        let fenced = replicas.filter { isFenced(replica: $0) }
+        guard !fenced.isEmpty else { return advice }
+        return advice + " (fenced: \(names(of: fenced)); start such a node with its old disk, then run "
+            + "`claviger node rejoin NODE --keep-stores`)"
     }
 }

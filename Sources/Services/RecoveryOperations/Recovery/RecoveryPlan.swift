@@ -67,6 +67,11 @@ extension RecoveryPlan {
             }
             placementsInNeed.append(other.placement.rawValue)
             warnings.append("placement \(other.placement) has no majority without \(names), and may need their disks")
+            let nonVoters = other.nonVoterNodes.compactMap(state.node(_:)).filter { !isGone($0) }
+            guard left.isEmpty, !nonVoters.isEmpty else { continue }
+            warnings.append(
+                "placement \(other.placement) has no voter left, and a non-voter that lacks an epoch key cannot "
+                    + "recover it: `claviger node rejoin NODE --keep-stores` then takes a voter's disk back")
         }
     }
 }

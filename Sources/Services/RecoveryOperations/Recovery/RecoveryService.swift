@@ -163,7 +163,7 @@ package final class RecoveryService: Sendable {
             let holders = epoch.receipts.compactMap { state.node(ReplicaID($0.replica).node)?.name }
             if survey.survivors.contains(where: { $0.node != core.node && holders.contains($0.node) }) { continue }
             return "no survivor has the key of epoch \(epoch.number), which wraps \(epoch.tenantKeys) tenant keys: "
-                + "bring one of \(holders.joined(separator: ", ")) back, "
+                + "\(state.adviceToBringBack(epoch.receipts.map(\.replica))), "
                 + "or empty the survivors' disks and restore a backup"
         }
         return nil
