@@ -174,9 +174,9 @@ def test_a_redo_leaves_out_old_calls_that_timed_out(site):
     site.claviger("key", "disable", KEY)
     site.claviger("key", "enable", KEY)
     assert opens_at(site, SOUTH, LATER, create_key(site, LATER))
-    found = site.claviger("audit", "search", "eu", "--action", "disableKey", "--format", "json").text
-    records = [json.loads(line) for line in found.splitlines()]
-    timed_out = {name: value for name, value in records[0].items() if name != "change"} | {"outcome": "outcomeUnknown"}
+    records = [json.loads(line) for line in site.claviger("audit", "export", "eu").text.splitlines()]
+    disabled = next(record for record in records if record.get("action") == "disableKey")
+    timed_out = {name: value for name, value in disabled.items() if name != "change"} | {"outcome": "outcomeUnknown"}
     never_made = timed_out | {"timeNanoseconds": str(int(timed_out["timeNanoseconds"]) - 3600 * 10**9)}
     file = site.folder / "records.jsonl"
     file.write_text("".join(json.dumps(line) + "\n" for line in [never_made, timed_out, *records]), encoding="utf-8")

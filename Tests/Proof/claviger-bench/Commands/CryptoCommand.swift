@@ -1,4 +1,5 @@
 import ArgumentParser
+import ClientAPI
 import FoundationEssentials
 
 /// The calls that do not change anything, by the names of their workloads.
