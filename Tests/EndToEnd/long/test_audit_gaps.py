@@ -18,6 +18,7 @@ def notes(federation: Federation, line: str) -> str:
 
 
 def test_a_search_says_where_a_pruned_log_begins(federation):
+    federation.allow(placement="eu", tenant="acme", actions=["use", "manage"])
     federation.claviger("key", "create", "eu/acme/orders")
     search = f"search eu --node {NODE} --key orders"
     wait_for("the node has the record", lambda: records(federation, search))

@@ -174,7 +174,8 @@ def test_a_redo_leaves_out_old_calls_that_timed_out(site):
     site.claviger("key", "disable", KEY)
     site.claviger("key", "enable", KEY)
     assert opens_at(site, SOUTH, LATER, create_key(site, LATER))
-    records = [json.loads(line) for line in site.claviger("audit", "export", "eu").text.splitlines()]
+    exported = site.claviger("audit", "export", "eu", "--jurisdiction", "EU").text
+    records = [json.loads(line) for line in exported.splitlines()]
     disabled = next(record for record in records if record.get("action") == "disableKey")
     timed_out = {name: value for name, value in disabled.items() if name != "change"} | {"outcome": "outcomeUnknown"}
     never_made = timed_out | {"timeNanoseconds": str(int(timed_out["timeNanoseconds"]) - 3600 * 10**9)}
