@@ -130,12 +130,14 @@ package struct FairWindows<Waiter: Sendable>: Sendable {
         return flow == lastTenant && now >= sharedUntil ? .max : factor * Self.rareDemand
     }
 
+    /// At low rates this runs for every call, so it allocates only when a flow ends.
     private mutating func endPeriod(now: UInt64) {
         let skipped = Int(min((now - periodEnd) / Self.period, 100))
         periodEnd = now + Self.period
-        lightest = []
+        lightest.removeAll(keepingCapacity: true)
         var idle: [Flow] = []
-        for index in Array(flows.indices) {
+        var index = flows.startIndex
+        while index != flows.endIndex {
             var (flow, state) = flows[index]
             let change = (state.isActive ? 1 : -2) - (state.outstanding > 0 ? 0 : 2 * skipped)
             state.steadiness = max(0, min(2 * Self.steady, state.steadiness + change))
@@ -144,9 +146,15 @@ package struct FairWindows<Waiter: Sendable>: Sendable {
             state.isActive = false
             flows.values[index] = state
             if state.steadiness == 0, state.outstanding == 0 { idle.append(flow) }
-            if case .tenant = flow, state.steadiness >= Self.steady { lightest.append((flow, state.demand)) }
+            if case .tenant = flow, state.steadiness >= Self.steady { keepIfLight(flow, demand: state.demand) }
+            flows.formIndex(after: &index)
         }
         for flow in idle { flows[flow] = nil }
-        lightest = Array(lightest.sorted { $0.demand < $1.demand }.prefix(2))
+    }
+
+    private mutating func keepIfLight(_ flow: Flow, demand: Int) {
+        let place = lightest.firstIndex { demand < $0.demand } ?? lightest.count
+        lightest.insert((flow, demand), at: place)
+        if lightest.count > 2 { lightest.removeLast() }
     }
 }

@@ -188,7 +188,7 @@ package final class CryptoHandler: UnaryService {
         case .failure(let error): return fail(job.call, with: error, in: job.context)
         }
         let isRetry = job.results.count == job.items.count
-        var batch = CryptoBatch(service: service, context: job.context, lane: crypto)
+        var batch = CryptoBatch(service: service, context: job.context, lane: crypto, isSingle: count == 1)
         for _ in 0..<count {
             let index = isRetry ? job.retries.removeFirst().index : job.results.count
             let audited = job.items[index].run(in: &batch)

@@ -29,13 +29,16 @@ package struct CryptoBatch {
     private let service: CryptoService
     private let context: RequestContext
     private let lane: CryptoLane
+    /// A single item keeps no checks, since no item follows it.
+    private let isSingle: Bool
     private var lastEncryption: Admission<EncryptRequest>?
     private var lastDecryption: Admission<DecryptRequest>?
 
-    package init(service: CryptoService, context: RequestContext, lane: CryptoLane) {
+    package init(service: CryptoService, context: RequestContext, lane: CryptoLane, isSingle: Bool = false) {
         self.service = service
         self.context = context
         self.lane = lane
+        self.isSingle = isSingle
     }
 
     package mutating func encrypt(_ request: EncryptRequest) -> AuditedResult<EncryptReply> {
@@ -48,7 +51,7 @@ package struct CryptoBatch {
                 bound = shared.bound
             } else {
                 bound = try service.admit(request, on: lane, call: &call)
-                lastEncryption = Admission(request: request, call: call, bound: bound)
+                if !isSingle { lastEncryption = Admission(request: request, call: call, bound: bound) }
             }
             return try service.seal(request.plaintext, under: bound, on: lane, call: &call)
         }
@@ -66,7 +69,7 @@ package struct CryptoBatch {
                 bound = shared.bound
             } else {
                 bound = try service.admit(request, on: lane, call: &call)
-                lastDecryption = Admission(request: request, call: call, bound: bound)
+                if !isSingle { lastDecryption = Admission(request: request, call: call, bound: bound) }
             }
             return try service.open(request, under: bound, on: lane, call: &call)
         }
