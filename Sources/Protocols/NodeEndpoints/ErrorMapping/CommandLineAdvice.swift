@@ -73,10 +73,13 @@ package enum CommandLineAdvice {
         case .recoverySourceNotFenced: return ": omit --from-fenced"
         case .laterHistoryExists(let node):
             return ", and take this node back with `claviger node rejoin \(node) --keep-stores`"
-        case .epochKeyLost: return "; or recover with --hold, and see which keys open"
+        case .epochKeyLost: return "; or recover with --hold, and see which keys open" + rejoinWithStores
+        case .nonVoterLacksEpochKey: return rejoinWithStores
         default: return ""
         }
     }
+
+    private static let rejoinWithStores = ". A fenced node rejoins with `claviger node rejoin NODE --keep-stores`"
 
     private static let skipRevocation =
         "if the revocation was withdrawn later, retry the command with --skip-revocation"

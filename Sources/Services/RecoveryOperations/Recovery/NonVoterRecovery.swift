@@ -61,7 +61,6 @@ extension DirectoryState {
         let advice = "bring one of \(names(of: replicas)) back"
         let fenced = replicas.filter { isFenced(replica: $0) }
         guard !fenced.isEmpty else { return advice }
-        return advice + " (fenced: \(names(of: fenced)); start such a node with its old disk, then run "
-            + "`claviger node rejoin NODE --keep-stores`)"
+        return advice + " (fenced: \(names(of: fenced)); start such a node with its old disk, and let it rejoin)"
     }
 }

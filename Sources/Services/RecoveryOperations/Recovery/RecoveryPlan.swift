@@ -71,7 +71,7 @@ extension RecoveryPlan {
             guard left.isEmpty, !nonVoters.isEmpty else { continue }
             warnings.append(
                 "placement \(other.placement) has no voter left, and a non-voter that lacks an epoch key cannot "
-                    + "recover it: `claviger node rejoin NODE --keep-stores` then takes a voter's disk back")
+                    + "recover it: a voter must then rejoin with its old disk")
         }
     }
 }
