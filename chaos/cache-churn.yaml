@@ -1,5 +1,5 @@
-# Caches are no members, so they may come and be killed at any time. eu-north is split off before the destruction, and goes
-# on giving data keys to the sidecars of its region until it is stale. That is the latest that a cache can get one.
+# Caches are no members, so they may come and be killed at any time. eu-north is split off before the destruction, and
+# goes on giving data keys to the sidecars of its region until it is stale. That is the latest that a cache can get one.
 title: Caches go from 2 to 50 and back while their key is destroyed
 promises: [R28]
 topology: ../topology/stale.yaml

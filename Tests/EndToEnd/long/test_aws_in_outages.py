@@ -54,8 +54,9 @@ def test_create_key_is_repeated_after_the_placement_has_forgotten_it(site):
     rotation = {"KeyId": key}
     site.send(user, "RotateKeyOnDemand", rotation, call="forgotten")
     kms = site.client(user)
+    # A placement keeps the newest 10,000 records, and as many older ones.
     with ThreadPoolExecutor(10) as pool:
-        list(pool.map(lambda _: kms.enable_key(KeyId=key), range(10_100)))
+        list(pool.map(lambda _: kms.enable_key(KeyId=key), range(20_100)))
 
     assert site.send(user, "CreateKey", {}, call="once", node="eu-north")["KeyMetadata"]["KeyId"] == key
     assert len(kms.list_keys()["Keys"]) == 1
