@@ -132,7 +132,7 @@ struct AuditCommandTests {
         let lines = try await auditor.run("search eu --action encrypt").split(separator: "\n")
         let notes = lines.filter { $0.hasPrefix("claviger: node eu-") && $0.contains(" has no records before ") }
         #expect(!notes.isEmpty && notes == lines)
-        try await auditor.run("search eu --action audit.prune", says: "operator/admin  records ")
+        try await auditor.run("search eu --action audit.prune", says: "admin  trace:\(trace)  records ")
         try await auditor.run("search eu --action audit.prune --trace-id \(trace)", says: "audit.prune")
         try await auditor.run("verify eu \(Self.proof)", says: "intact")
         try await auditor.save("heads eu --fresh", as: "heads")

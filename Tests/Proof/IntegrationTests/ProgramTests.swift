@@ -76,7 +76,8 @@ struct ProgramTests {
 
     @Test("The page lists the variables that stand for options, and those that developers set")
     func variables() async throws {
-        let named = try await dump("claviger").matches(of: /CLAVIGER_[A-Z0-9_]+/).map { String($0.output) }
+        let help = try await dump("claviger")
+        let named = help.matches(of: /CLAVIGER_[A-Z0-9_]+|TRACEPARENT/).map { String($0.output) }
         #expect(named.count >= 3)
         let others = [
             "CLAVIGER_ANOMALY_LEARNING", "CLAVIGER_BACKUPS_CREDENTIALS", "CLAVIGER_BENCH_PROGRESS",
