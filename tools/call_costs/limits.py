@@ -4,10 +4,10 @@ from call_costs.profile import Cost
 
 # For each call, or for each item of a batch. Each limit is about 5 % above the count in docs/design/performance.md.
 LIMITS = {
-    "Encrypt": Cost(instructions=252_000, allocations=70),
-    "Decrypt": Cost(instructions=238_000, allocations=70),
-    "EncryptBatch": Cost(instructions=99_000, allocations=19),
-    "DecryptBatch": Cost(instructions=85_500, allocations=15.7),
+    "Encrypt": Cost(instructions=247_000, allocations=69),
+    "Decrypt": Cost(instructions=233_000, allocations=69),
+    "EncryptBatch": Cost(instructions=94_500, allocations=19),
+    "DecryptBatch": Cost(instructions=81_000, allocations=15.7),
 }
 
 
