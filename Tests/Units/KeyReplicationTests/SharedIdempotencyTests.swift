@@ -28,13 +28,14 @@ struct SharedIdempotencyTests {
     }
 
     /// Oldest first.
-    private func records() throws -> [IdempotencyRecord] {
-        let rows = try group.table.rows(withPrefix: [RowKey.Kind.idempotency.rawValue], after: nil, limit: .max)
+    private func records(in other: ReplicaFixture? = nil) throws -> [IdempotencyRecord] {
+        let table = (other ?? group).table
+        let rows = try table.rows(withPrefix: [RowKey.Kind.idempotency.rawValue], after: nil, limit: .max)
         return try rows.map { try IdempotencyRecord(bytes: $0.value) }
     }
 
-    private func remembered(of name: String) throws -> [Int] {
-        let own = try records().filter { $0.principal == "spiffe://d/workload/\(name)" }
+    private func remembered(of name: String, in other: ReplicaFixture? = nil) throws -> [Int] {
+        let own = try records(in: other).filter { $0.principal == "spiffe://d/workload/\(name)" }
         return own.compactMap { Int(String(decoding: $0.key, as: UTF8.self)) }
     }
 
@@ -89,6 +90,22 @@ struct SharedIdempotencyTests {
             try #require(stored == expected && stored.count == memory.idempotencyCount(), "at \(group.index)")
             if random.draw(below: 30) == 0 { group.replica.didLoad(group.table, at: group.position) }
         }
+    }
+
+    @Test func `records leave in their order where the lists have several runs`() throws {
+        let limit = 600
+        let large = ReplicaFixture(replica: KeyReplica(idempotencyLimit: limit))
+        try large.applyAll()
+        try large.apply(.raiseFeatureLevel(FeatureLevel.sharedIdempotency))
+        for number in 0..<4 * limit {
+            let command = Self.command(number, by: number < 3 ? "quiet" : "busy")
+            _ = large.apply(payload: KeyCommandCodec.encode(command))
+        }
+        #expect(try remembered(of: "quiet", in: large) == [0, 1, 2])
+        let busy = try remembered(of: "busy", in: large)
+        #expect(busy == Array(0..<4 * limit).suffix(busy.count))
+        #expect(busy.count > limit)
+        #expect(try records(in: large).count == 2 * limit)
     }
 
     @Test func `a loader changes nothing until the replica takes its rows over`() throws {

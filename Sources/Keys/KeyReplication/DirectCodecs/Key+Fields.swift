@@ -9,9 +9,9 @@ extension Key {
     package static func direct(from bytes: [UInt8]) -> Key? { FieldReader.read(bytes) { $0.key() } }
 
     package var directBytes: [UInt8]? {
-        guard object == nil, publications.isEmpty, origin == nil, versions.allSatisfy(\.deliveries.isEmpty) else {
-            return nil
-        }
+        // The compiler would interpret a key path for each version here.
+        let hasDeliveries = versions.contains { !$0.deliveries.isEmpty }
+        guard object == nil, publications.isEmpty, origin == nil, !hasDeliveries else { return nil }
         return caching.isUnused ? FieldWriter.bytes { $0.write(self) } : nil
     }
 }

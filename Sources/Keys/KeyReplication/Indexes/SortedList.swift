@@ -28,6 +28,18 @@ struct SortedList<Element: Sendable>: Sendable {
         runs.insert(upper, at: run + 1)
     }
 
+    /// For an element that comes after all others.
+    mutating func append(_ element: Element) {
+        guard !runs.isEmpty, runs[runs.count - 1].count < Self.longestRun else { return runs.append([element]) }
+        runs[runs.count - 1].append(element)
+    }
+
+    /// For a list that is not empty.
+    mutating func removeFirst() {
+        runs[0].removeFirst()
+        if runs[0].isEmpty { runs.removeFirst() }
+    }
+
     /// Removes the element at the place, which the caller knows to be there.
     mutating func remove(behind isBefore: (Element) -> Bool) {
         let (run, offset) = place(behind: isBefore)

@@ -44,20 +44,28 @@ struct IdempotencyTable: Sendable {
         }
     }
 
-    /// Entries by log index.
+    /// Entries by log index. Nearly all come last and leave first, and a search would miss the processor's cache.
     private struct Queue {
         private(set) var list = SortedList<Entry>()
         private(set) var count = 0
 
         mutating func insert(_ entry: Entry) {
             let index = entry.record.index
-            list.insert(entry) { $0.record.index < index }
+            if let last = list.last, last.record.index < index {
+                list.append(entry)
+            } else {
+                list.insert(entry) { $0.record.index < index }
+            }
             count += 1
         }
 
         mutating func remove(_ entry: Entry) {
             let index = entry.record.index
-            list.remove { $0.record.index < index }
+            if list.first === entry {
+                list.removeFirst()
+            } else {
+                list.remove { $0.record.index < index }
+            }
             count -= 1
         }
     }
