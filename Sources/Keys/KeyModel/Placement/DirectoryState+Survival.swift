@@ -37,9 +37,8 @@ extension DirectoryState {
         var next = self
         next.regions = regions.map { $0.name == region.name ? region : $0 }
         for group in groups {
-            let members = group.nodes + group.departures.filter { $0.state == .leaving }.map(\.node)
             guard let placement = placement(group.placement), placement.survive.covers(.cloud),
-                members.contains(where: { node($0)?.region == region.name }),
+                group.possibleVoters.contains(where: { node($0)?.region == region.name }),
                 let problem = next.problem(of: group, under: placement)
             else { continue }
             return Refusal(.cloudChangeRefused, .name(region.name), .detail(problem))
@@ -51,6 +50,13 @@ extension DirectoryState {
     private func problem(of group: DirectoryGroup, under placement: Placement) -> Refusal? {
         problem(assigning: group.replicas, to: placement)
             ?? (group.isSettled ? nil : Refusal(.replicasStillMoving, .placement(placement.name)))
+    }
+}
+
+extension DirectoryGroup {
+    /// The nodes that may vote at this moment. A voter that leaves or becomes a non-voter votes until the change ends.
+    fileprivate var possibleVoters: [UInt16] {
+        isSettled ? nodes : holderNodes + departures.filter { $0.state == .leaving }.map(\.node)
     }
 }
 

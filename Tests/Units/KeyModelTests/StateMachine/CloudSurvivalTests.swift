@@ -95,6 +95,17 @@ struct CloudSurvivalTests {
         ])
     }
 
+    @Test("A region whose node gives up its vote keeps its cloud until the move is over")
+    mutating func duringDemotion() {
+        let demotion = DirectoryCommand.Body.setGroupHolders(
+            id: 2, voters: [2, 3, 5].map { KeyFixture.replica($0) }, nonVoters: [KeyFixture.replica(1)])
+        play([
+            (Self.upgrade, nil), (.putPlacement(Self.rule(.cloud)), nil), (Self.group(on: 1, 3, 5), nil),
+            (demotion, nil), (.putRegion(Self.region(1, in: "gcp")), .cloudChangeRefused),
+            (.settleGroup(id: 2, version: 2), nil), (.putRegion(Self.region(1, in: "gcp")), nil),
+        ])
+    }
+
     @Test("From level 5 a new cloud gives the rule a new version, with which its group copies the regions")
     mutating func newVersion() {
         play([(.putPlacement(Self.rule(.region)), nil), (.putRegion(Self.region(1, in: "ovh")), nil)])
