@@ -133,7 +133,7 @@ extension SimulatedFederation {
         let history = checker.groups[group, on: node.replica]?.number
         if header.idempotency != nil {
             checker.groups[group]?.wraps.resources.wasAccepted[payload] = false
-            if random.draw(below: 6) == 0 { retryLater(payload, in: group, history: history) }
+            if random.draw(below: 6) == 0 { retryLater(payload, in: group, wrappedAt: node) }
         }
         checker.groups[group]?.wraps.resources.askedAt[payload] = now
         let purpose = Purpose.maintenance { [unowned self] isAccepted in
@@ -148,13 +148,29 @@ extension SimulatedFederation {
     }
 
     /// Proposes a write again, as a service does that has not learned the outcome. Other writes come in between.
-    func retryLater(_ payload: [UInt8], in group: GroupID, history: Int?) {
+    ///
+    /// A real node proposes only what it has wrapped itself, so the node must have the tenant keys of the first one.
+    /// Otherwise a recovery could keep its shorter log, in which their numbers stand for other material.
+    func retryLater(_ payload: [UInt8], in group: GroupID, wrappedAt first: SimulatedNode) {
+        let history = checker.groups[group, on: first.replica]?.number
+        let tenants = first.view(of: group)?.tenants ?? []
         schedule(at: now + milliseconds(100..<2000)) {
             guard self.phase == .trouble, let known = self.checker.groups[group], known.number == history,
-                !known.mayLoseItsRows, let node = self.anyNode(in: group)
+                !known.mayLoseItsRows, let node = self.anyNode(in: group),
+                node.view(of: group)?.hasReachedKeys(of: tenants) == true
             else { return }
             self.record(.management, node, about: group, "resources again")
             self.submit(payload, to: group, at: node, for: .maintenance { _ in })
+        }
+    }
+}
+
+extension KeyView {
+    /// Whether the rows have the newest key of each tenant, or a later one.
+    fileprivate func hasReachedKeys(of tenants: [Tenant]) -> Bool {
+        tenants.allSatisfy { wanted in
+            guard let number = wanted.current?.number else { return true }
+            return tenant(wanted.name)?.keys.contains { $0.number >= number } == true
         }
     }
 }

@@ -84,9 +84,7 @@ extension SimulatedFederation {
             header.idempotency = Idempotency(key: [UInt8](bigEndian: random.next()), requestDigest: [1])
         }
         let payload = KeyCommandCodec.encode(KeyCommand(body, header: header))
-        if bodies.count == 1, random.draw(below: 6) == 0 {
-            retryLater(payload, in: group, history: checker.groups[group, on: node.replica]?.number)
-        }
+        if bodies.count == 1, random.draw(below: 6) == 0 { retryLater(payload, in: group, wrappedAt: node) }
         let purpose = Purpose.maintenance { [unowned self] isAccepted in
             guard isAccepted, bodies.count > 1 else { return }
             schedule(at: now + milliseconds(1..<400)) {

@@ -102,6 +102,16 @@ struct SimulatedFederationTests {
         #expect(result.violation == nil, "\(String(describing: result.violation))")
     }
 
+    @Test func `a write is not repeated at a node that lacks the tenant key which wraps it`() {
+        let result = SeedRun.result(of: SimulationPlan(seed: 597))
+        #expect(result.violation == nil, "\(String(describing: result.violation))")
+    }
+
+    @Test func `a voter that becomes a non-voter keeps its cloud until it has lost its vote`() {
+        let result = SeedRun.result(of: SimulationPlan(seed: 1738))
+        #expect(result.violation == nil, "\(String(describing: result.violation))")
+    }
+
     @Test func `leases and schedules are played only with their own faults`() throws {
         let changes = PlanChanges(faults: [.resources, .turnover], clients: 0, placements: ["p1"], trouble: 3000)
         let events = SeedRun.result(of: try SimulationPlan(seed: 1).changed(by: changes)).events
