@@ -14,6 +14,8 @@ final class SimulatedHolder {
     let auditor: SimulatedAuditor?
     var timer = DeadlineTimer()
     var schedules = ScheduleTimer()
+    /// By schedule: the true time at which it was last asked to stop.
+    var stopsAskedAt: [ResourceID: UInt64] = [:]
     /// Small batches, so that faults come between the keys of a tenant.
     var planner = RewrapPlanner(batchBytes: 300)
     /// The epoch steps of the pass under way.

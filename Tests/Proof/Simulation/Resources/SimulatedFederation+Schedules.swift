@@ -5,6 +5,9 @@ import Raft
 
 /// The loop of `SecretScheduler` around the production timer, callers who begin and stop schedules, and I76 and I77.
 extension SimulatedFederation {
+    /// The nanoseconds after which a caller asks again that a schedule be stopped.
+    private static let stopInterval: UInt64 = 2_000_000_000
+
     // MARK: Callers
 
     func startSchedule(with update: inout SecretCommand.Update, by wrapper: SymbolicWrapper) {
@@ -41,6 +44,9 @@ extension SimulatedFederation {
         else { return }
         // A run comes to rest only without schedules, so each one ends once it has shown that it still works.
         for row in view.scheduleRows() where holder.isLeader && hasWorkedSinceHealing(row, in: wrapper.history) {
+            // A caller who asked in every pass would add entries faster than a slow group can commit them.
+            if let asked = holder.stopsAskedAt[row.id], now - asked < Self.stopInterval { continue }
+            holder.stopsAskedAt[row.id] = now
             stopSchedule(row, in: holder.group, at: node)
         }
         // Holders disagree about the leader at times, and then several take themselves for the first.
