@@ -169,6 +169,29 @@ def test_a_non_voter_is_the_only_survivor(site):
     turn_over(site)
 
 
+def test_a_restore_names_the_lost_disk_of_a_holder_that_came_after_the_backup(site):
+    ciphertext = create_key(site)
+    name_custodians(site)
+    apply(site, "nonVoters: []")
+    back_up(site)
+    apply(site, LISTED)
+    assert opens_at(site, SOUTH, KEY, ciphertext)
+
+    lose(site, WEST, CENTRAL, SOUTH)
+    insist(site, "placement", "recover", "--directory", "--yes")
+    launch(site, WEST, CENTRAL, SOUTH)
+    await_roles(site, "directory")
+    insist(site, "node", "rejoin", SOUTH)
+    insist(site, "leadership", "transfer", "directory", "--to", WEST)
+    lose(site, NORTH)
+    launch(site, NORTH)
+    insist(site, "node", "rejoin", NORTH)
+    insist(site, *release(site, WEST), "--yes")
+
+    former = site.json("placement", "epochs", "eu")["formerHolders"]
+    assert sorted(row["node"] for row in former if not row["confirmed"]) == sorted([*VOTERS, SOUTH])
+
+
 def test_a_redo_leaves_out_old_calls_that_timed_out(site):
     ciphertext = create_key(site)
     site.claviger("key", "disable", KEY)

@@ -222,6 +222,23 @@ struct NonVoterTests {
         #expect(fenced == Self.replicas(8, 9))
     }
 
+    @Test("A restore names the disks that joined after the backup") func afterBackup() {
+        let state = Self.directory(fenced: [1, 2, 3, 8])
+        let renewed = state.nodes.filter { $0.incarnation == 2 }.map(\.replica)
+        var row = DirectoryGroup(id: 2, placement: ReplicaFixture.name.placement, replicas: Array(renewed[..<3]))
+        var lifecycle = LifecycleRecord()
+        lifecycle.formerHolders = Self.voters.map { replica in
+            FormerHolder(Wipe(replica: replica, node: "lost", region: "a"), oldestEpoch: EpochNumber(0))
+        }
+        #expect(state.disksAfterBackup(of: row, holders: [], lifecycle: lifecycle).isEmpty)
+
+        // Node 8 was lost as a non-voter, node 7 joins now, and node 9 came and was abandoned.
+        row.nonVoters = Self.replicas(7) + [renewed[3]]
+        row.departures = [Departure(node: 9, version: 3, state: .abandoned)]
+        let later = state.disksAfterBackup(of: row, holders: [], lifecycle: lifecycle).map(\.replica)
+        #expect(later == Self.replicas(8, 9))
+    }
+
     @Test("Lost disks that the rows lack become former holders, once") func formerHolders() throws {
         let lost = Self.replicas(1, 8).map { Wipe(replica: $0, node: "lost", region: "a") }
         let step = RestoreStep.close(RestoreFixture.origin(""), Restoration.Opening(), lost: lost)

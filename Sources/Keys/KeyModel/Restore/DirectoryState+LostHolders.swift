@@ -37,6 +37,20 @@ extension DirectoryState {
         }
         return disks
     }
+
+    /// The disks that may have a group's keys although its backup does not name them, because they joined later.
+    /// `holders` and `lifecycle` are from the rows into which the whole backup is loaded.
+    package func disksAfterBackup(of group: DirectoryGroup, holders: [Holder], lifecycle: LifecycleRecord) -> [Wipe] {
+        let named = lifecycle.formerHolders.map { ReplicaID($0.wipe.replica) }
+        var lost: [UInt64] = []
+        for entry in nodes where group.holderNodes.contains(entry.number) && entry.incarnation > 1 {
+            // The directory does not know since when a node holds the group, so its previous disk is in doubt.
+            let first = named.filter { $0.node == entry.number }.map(\.incarnation).max() ?? entry.incarnation - 1
+            guard first < entry.incarnation else { continue }
+            lost += (first..<entry.incarnation).map { ReplicaID(node: entry.number, incarnation: $0).rawValue }
+        }
+        return unknownDisks(of: group, lost: lost, holders: holders, lifecycle: lifecycle, version: 0)
+    }
 }
 
 extension LifecycleRecord {

@@ -100,6 +100,15 @@ actor RestoreJob {
         try scratch?.group.apply(.backup(.finishRestore))
     }
 
+    /// Makes receipts wait for the disks that became holders after the backup. Call once all chunks have come.
+    func addLaterHolders(in context: RequestContext) async throws(KMSError) {
+        let state = core.directory.state
+        guard let group = state.group(runtime.group.rawValue) else { return }
+        for disk in state.disksAfterBackup(of: group, holders: view.holders, lifecycle: view.lifecycle) {
+            try await propose([.formerHolder(FormerHolder(disk, oldestEpoch: EpochNumber(0)))], in: context)
+        }
+    }
+
     /// Wraps the items anew where the epoch turns over meanwhile, as it does after a restore was given up.
     private func load(_ items: [BackupItem], in context: RequestContext) async throws {
         while true {
@@ -109,13 +118,16 @@ actor RestoreJob {
             do {
                 let adapted = try items.map { try self.adapted($0, under: epoch) }
                 if let scratch { return try scratch.group.apply(.backup(.restore(adapted))) }
-                let command: BackupCommand =
-                    attempt.map { .restoration(.load(adapted, attempt: $0)) } ?? .restore(adapted)
-                return try await core.proposer.proposeRepeatable(.backup(command), at: runtime, in: context)
+                return try await propose(adapted, in: context)
             } catch {
                 guard view.epochStatus.current != epoch else { throw error }
             }
         }
+    }
+
+    private func propose(_ items: [BackupItem], in context: RequestContext) async throws(KMSError) {
+        let command: BackupCommand = attempt.map { .restoration(.load(items, attempt: $0)) } ?? .restore(items)
+        try await core.proposer.proposeRepeatable(.backup(command), at: runtime, in: context)
     }
 
     /// The item for its new home. Old epoch keys never enter a store: tenant keys come under the present one.

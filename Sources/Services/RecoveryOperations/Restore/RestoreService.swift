@@ -167,6 +167,7 @@ package final class RestoreService: Sendable {
                 finished.federation = plan
             }
             if isReal {
+                try await job.addLaterHolders(in: context)
                 let command: BackupCommand =
                     job.attempt.map { .restoration(.finish(job.options.opening, attempt: $0)) } ?? .finishRestore
                 try await core.proposer.propose(.backup(command), idempotencyKey: session, call: &call)

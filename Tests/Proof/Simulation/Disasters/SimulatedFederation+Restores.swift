@@ -112,7 +112,7 @@ extension SimulatedFederation {
         guard let wrapper = wrapper(at: node, job.group) else { return }
         guard !items.isEmpty else {
             checkLoaded(backup, attempt: attempt, in: wrapper.view)
-            return take(.finish(drawOpening(), attempt: attempt), for: job, at: node)
+            return finish(attempt: attempt, of: wrapper.view, for: job, at: node)
         }
         guard let epoch = wrapper.view.epochStatus.current, let epochKey = wrapper.store[epoch] else { return }
         wrapper.history.restoredUnder[epochKey] = checker.groups[job.group]?.number
@@ -131,6 +131,18 @@ extension SimulatedFederation {
         }
         take(.load(entry, attempt: attempt), for: job, at: node) { [unowned self] _ in
             load(items.dropFirst(count), of: backup, attempt: attempt, for: job, at: node)
+        }
+    }
+
+    /// Names the disks that became holders after the backup, and ends the loading.
+    private func finish(attempt: UInt64, of view: KeyView, for job: Disaster.Job, at node: SimulatedNode) {
+        let state = node.directory.state
+        guard let group = state.group(job.group.rawValue) else { return }
+        let disks = state.disksAfterBackup(of: group, holders: view.holders, lifecycle: view.lifecycle)
+        guard !disks.isEmpty else { return take(.finish(drawOpening(), attempt: attempt), for: job, at: node) }
+        let items = disks.map { BackupItem.formerHolder(FormerHolder($0, oldestEpoch: EpochNumber(0))) }
+        take(.load(items, attempt: attempt), for: job, at: node) { [unowned self] _ in
+            take(.finish(drawOpening(), attempt: attempt), for: job, at: node)
         }
     }
 

@@ -112,6 +112,16 @@ struct SimulatedFederationTests {
         #expect(result.violation == nil, "\(String(describing: result.violation))")
     }
 
+    @Test func `receipts wait for a lost disk that became a holder after the backup`() {
+        let result = SeedRun.result(of: SimulationPlan(seed: 887))
+        #expect(result.violation == nil, "\(String(describing: result.violation))")
+    }
+
+    @Test func `callers who stop schedules do not keep a slow group from settling`() {
+        let result = SeedRun.result(of: SimulationPlan(seed: 1171))
+        #expect(result.violation == nil, "\(String(describing: result.violation))")
+    }
+
     @Test func `leases and schedules are played only with their own faults`() throws {
         let changes = PlanChanges(faults: [.resources, .turnover], clients: 0, placements: ["p1"], trouble: 3000)
         let events = SeedRun.result(of: try SimulationPlan(seed: 1).changed(by: changes)).events
