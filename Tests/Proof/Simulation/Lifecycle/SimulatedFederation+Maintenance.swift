@@ -14,6 +14,8 @@ final class SimulatedHolder {
     let auditor: SimulatedAuditor?
     var timer = DeadlineTimer()
     var schedules = ScheduleTimer()
+    /// The versions of schedules that are proposed and not yet answered.
+    var openRenewals = 0
     /// By schedule: the true time at which it was last asked to stop.
     var stopsAskedAt: [ResourceID: UInt64] = [:]
     /// Small batches, so that faults come between the keys of a tenant.

@@ -49,6 +49,8 @@ extension SimulatedFederation {
             holder.stopsAskedAt[row.id] = now
             stopSchedule(row, in: holder.group, at: node)
         }
+        // A real holder waits for the answers of its pass. During the trouble passes overlap, so that more rivals meet.
+        guard phase == .trouble || holder.openRenewals == 0 else { return }
         // Holders disagree about the leader at times, and then several take themselves for the first.
         let ownTurn = random.draw(below: 3) == 0 ? 0 : turn
         let uptime = node.clock.uptime(now)
@@ -73,7 +75,8 @@ extension SimulatedFederation {
             record(.management, node, about: holder.group, "renews \(due.tenant)/\(due.path)")
             let header = CommandHeader(proposedAt: node.clock.date(now), principal: "node/\(node.name)")
             let payload = KeyCommandCodec.encode(KeyCommand(.secret(command), header: header))
-            submit(payload, to: holder.group, at: node, for: .maintenance { _ in })
+            holder.openRenewals += 1
+            submit(payload, to: holder.group, at: node, for: .maintenance { _ in holder.openRenewals -= 1 })
         }
     }
 

@@ -102,24 +102,18 @@ struct SimulatedFederationTests {
         #expect(result.violation == nil, "\(String(describing: result.violation))")
     }
 
-    @Test func `a write is not repeated at a node that lacks the tenant key which wraps it`() {
-        let result = SeedRun.result(of: SimulationPlan(seed: 597))
-        #expect(result.violation == nil, "\(String(describing: result.violation))")
-    }
+    /// Seeds that showed a mistake with all the faults of their plans: what it was.
+    static let wholePlans: [(seed: UInt64, mistake: String)] = [
+        (597, "a simulated write was repeated at a node that lacked the tenant key which wraps it"),
+        (887, "no receipt waited for a lost disk that had become a holder after the restored backup"),
+        (1171, "simulated schedules added entries faster than a slow group could commit them"),
+        (1738, "a region changed its cloud while its node was giving up its vote"),
+    ]
 
-    @Test func `a voter that becomes a non-voter keeps its cloud until it has lost its vote`() {
-        let result = SeedRun.result(of: SimulationPlan(seed: 1738))
-        #expect(result.violation == nil, "\(String(describing: result.violation))")
-    }
-
-    @Test func `receipts wait for a lost disk that became a holder after the backup`() {
-        let result = SeedRun.result(of: SimulationPlan(seed: 887))
-        #expect(result.violation == nil, "\(String(describing: result.violation))")
-    }
-
-    @Test func `callers who stop schedules do not keep a slow group from settling`() {
-        let result = SeedRun.result(of: SimulationPlan(seed: 1171))
-        #expect(result.violation == nil, "\(String(describing: result.violation))")
+    @Test("What was mended stays mended under all faults", arguments: cases(wholePlans.map(\.seed), quick: [597]))
+    func staysMendedUnderAllFaults(seed: UInt64) {
+        let result = SeedRun.result(of: SimulationPlan(seed: seed))
+        #expect(result.violation == nil, "seed \(seed): \(String(describing: result.violation))")
     }
 
     @Test func `leases and schedules are played only with their own faults`() throws {
