@@ -26,6 +26,7 @@ class Project:
         self.root = root
         self.write("Package.swift", "// one")
         self.write("docs/page.md", "one")
+        self.seed_bugs(12, 101)
         self.write(".gitignore", ".build/\n*.swp\n/.local/\n")
         swift = shlex.join([sys.executable, "-S", str(HERE / "swift_stand_in.py")])
         self.write(".build/release/clavigerPackageTests.xctest", f'#!/bin/sh\ncd .build; exec {swift} "$@"\n')
@@ -37,6 +38,10 @@ class Project:
     def write(self, path: str, text: str) -> None:
         (self.root / path).parent.mkdir(parents=True, exist_ok=True)
         (self.root / path).write_text(text)
+
+    def seed_bugs(self, *numbers: int) -> None:
+        for number in numbers:
+            self.write(f"Tests/Proof/SeededBugs/{number:02}-mistake.bug", "")
 
     def answer(self, call: str, script: str | None) -> None:
         if script is None:
@@ -93,7 +98,7 @@ def test_the_table_has_the_figures_and_the_steps_that_did_not_run(project: Proje
     assert project.row("units")["figure"] == "1 passed, 0 failed, 0 skipped"
     assert project.row("seeds")["figure"] == f"500 seeds from {seed}, 0 failed"
     assert project.row("chaos-short")["figure"] == "2 of 2 scenarios"
-    assert project.row("mutants")["figure"] == "53 of 53 bugs caught"
+    assert project.row("mutants")["figure"] == "2 of 2 bugs caught"
     assert project.row("install")["result"] == "not run"
     assert project.calls("make")[0] == "make build-tests"
 
@@ -151,7 +156,7 @@ def test_a_source_archive_has_the_fingerprint_of_its_commit(project: Project) ->
 
 @pytest.mark.parametrize("edit", ["echo two >Package.swift", "sleep 0.02; printf '// one' >Package.swift"])
 def test_a_step_during_which_sources_were_written_is_not_run(project: Project, edit: str) -> None:
-    project.answer("make mutants", f"{edit}; echo '53 of 53 bugs caught'")
+    project.answer("claviger-sim mutants", f"{edit}; echo '2 of 2 bugs caught'")
     assert project.run("mutants,fuzz") == 1
     assert project.row("mutants")["result"] == "not run"
     assert project.row("fuzz")["result"] == "passed"
@@ -165,8 +170,9 @@ def test_a_step_during_which_sources_were_written_is_not_run(project: Project, e
         ("seeds", "claviger-sim run", "echo '499 seeds, 0 failed, 9'", "499 seeds"),
         ("seeds", "claviger-sim run", "echo 'seed 7, I24'; echo '500 seeds, 1 failed, 9'; exit 1", "1 failed: 7"),
         ("seeds-2000", "make sim", "echo '2000 seeds, 0 failed, 9'", "not found equal"),
-        ("mutants", "make mutants", "echo '52 of 53 bugs caught'; echo 'caught by nothing: 12 x'", "missed: 12"),
-        ("mutants", "make mutants", "echo '53 of 53 bugs caught'; exit 2", "ended with status 2"),
+        ("mutants", "claviger-sim mutants", "echo '1 of 2 bugs caught'; echo 'caught by nothing: 12 x'", "missed: 12"),
+        ("mutants", "claviger-sim mutants", "echo '2 of 2 bugs caught'; exit 2", "ended with status 2"),
+        ("mutants", "claviger-sim mutants", "echo '1 of 1 bugs caught'", "bugs 12 to 101: 1 of 1"),
         ("fuzz", "make fuzz", "echo 'yaml  9  9  9  FAILED'; echo '2 decoders, 9 executions, 1 failures'", ": yaml"),
         ("chaos-short", "claviger-chaos list", "true", "named no scenario"),
         ("chaos-short", "claviger-chaos run", "true", "0 of 2"),
@@ -207,6 +213,18 @@ def test_only_the_scenarios_that_have_not_passed_are_played_again(project: Proje
     assert [call.split()[2] for call in project.calls("claviger-chaos run")] == ["turnover"]
     project.run("chaos-short", "--again")
     assert len(project.calls("claviger-chaos run")) == 2
+
+
+def test_only_the_groups_of_bugs_that_have_not_passed_are_tried_again(project: Project) -> None:
+    project.seed_bugs(*range(1, 22))
+    project.answer("claviger-sim mutants", "echo '20 of 20 bugs caught'")
+    assert project.run("mutants") == 1
+    tried = [call.split()[-1] for call in project.calls("claviger-sim mutants")]
+    assert tried == [",".join(map(str, range(1, 21))), "21,101"]
+    project.answer("claviger-sim mutants", None)
+    assert project.run("mutants") == 0
+    assert project.calls("claviger-sim mutants") == ["claviger-sim mutants --quick --only 21,101"]
+    assert project.row("mutants")["figure"] == "22 of 22 bugs caught"
 
 
 def test_an_interrupted_step_is_not_run_and_goes_on_where_it_was(project: Project) -> None:

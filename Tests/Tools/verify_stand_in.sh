@@ -16,6 +16,9 @@ case "$program $1" in
     ;;
 "claviger-chaos run") echo "PASS: 1 of 1 scenarios, 1 runs, 0 acknowledged writes lost, 0 violations" ;;
 "make sim") printf '%s\n' "2000 seeds, 0 failed, 9 core steps" "every trace is the same in two processes" ;;
-"make mutants") echo "53 of 53 bugs caught" ;;
+"claviger-sim mutants")
+    count=$(tr , '\n' <<<"$4" | wc -l)
+    echo "$count of $count bugs caught"
+    ;;
 "make fuzz") echo "75 decoders, 1000 executions, 0 failures" ;;
 esac

@@ -1,9 +1,10 @@
 """Plays a set of chaos scenarios one by one, so that an interrupted set goes on where it was."""
 
 from collections.abc import Sequence
+from functools import partial
 
 from test_runner.processes import duration
-from verify.state import FOLDER, Record
+from verify.state import FOLDER
 from verify.step import BUILD, Context, StepFailed
 
 _PROGRAM = BUILD / "claviger-chaos"
@@ -20,12 +21,9 @@ def play(context: Context, set_name: str) -> str:
 def play_named(context: Context, names: Sequence[str]) -> str:
     troubles: dict[str, list[str]] = {}
     for number, name in enumerate(names, start=1):
-        record = context.state.find(context.step.parts + name, context.fingerprint)
-        if record and record.has_passed:
-            context.earlier_seconds += record.seconds
-            context.note(f"{name} passed before on these sources")
+        if context.recall_part(name):
             continue
-        record = _play_one(context, name)
+        record = context.run_part(name, partial(_play_one, context, name))
         print(f"   [{number}/{len(names)}] {name}: {record.figure}, {duration(record.seconds)}", flush=True)
         if not record.has_passed:
             troubles.setdefault(record.figure, []).append(name)
@@ -36,23 +34,10 @@ def play_named(context: Context, names: Sequence[str]) -> str:
     return figure
 
 
-def _play_one(context: Context, name: str) -> Record:
+def _play_one(context: Context, name: str) -> str:
     report = FOLDER / "chaos" / name
     output = context.run([_PROGRAM, "run", name, "--report", report, "--commit", context.sources.commit])
-    has_passed = output.ending.is_success and output.last("PASS: 1 of 1 scenarios, ") is not None
-    if has_passed:
-        figure = "passed"
-    elif skip := output.last(r"\S+: skipped: (.*)"):
-        figure = f"skipped ({skip[1]})"
-    else:
-        figure = "failed"
-    context.require_same_sources()
-    record = Record(
-        name=context.step.parts + name,
-        fingerprint=context.fingerprint,
-        has_passed=has_passed,
-        figure=figure,
-        seconds=output.ending.seconds,
-    )
-    context.state.add(record)
-    return record
+    if output.ending.is_success and output.last("PASS: 1 of 1 scenarios, "):
+        return "passed"
+    skip = output.last(r"\S+: skipped: (.*)")
+    raise StepFailed(f"skipped ({skip[1]})" if skip else "failed")

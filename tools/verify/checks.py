@@ -111,15 +111,6 @@ def _seeds(context: Context, command: list[str | Path], count: int, first: int, 
     return output.conclude(figure, is_good=int(totals[1]) == count and int(totals[2]) == 0 and has_also)
 
 
-def seeded_bugs(context: Context) -> str:
-    # The empty value overrides one that `make verify-all` was given, which would narrow the proof.
-    output = context.run(["make", "mutants", "LAYERS="])
-    caught = output.require(r"(\d+) of (\d+) bugs caught$")
-    missed = re.findall(r"^caught by nothing: (\d+)", output.text, re.MULTILINE)
-    figure = f"{caught[0]}; missed: {', '.join(missed)}" if missed else caught[0]
-    return output.conclude(figure, is_good=int(caught[1]) == int(caught[2]) > 0)
-
-
 def fuzzing(context: Context, seconds: int) -> str:
     output = context.run(["make", "fuzz", f"SECONDS={seconds}", "DECODER="])
     totals = output.require(r"(\d+) decoders, (\d+) executions, (\d+) failures$")

@@ -2,13 +2,14 @@
 
 import re
 import shlex
+import time
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 
 from test_runner.processes import Ending, Supervisor
 from verify.sources import Scope, Sources, read_sources
-from verify.state import State
+from verify.state import Record, State
 
 BUILD = Path(".build/release")
 
@@ -96,6 +97,35 @@ class Context:
         if not output.ending.is_success:
             raise StepFailed(f"`{output.command}` {output.ending}")
         return output
+
+    def recall_part(self, name: str) -> bool:
+        """Returns whether this part of the step has passed on these sources, and counts its time if so."""
+        record = self.state.find(self.step.parts + name, self.fingerprint)
+        if record is None or not record.has_passed:
+            return False
+        self.earlier_seconds += record.seconds
+        self.note(f"{name} passed before on these sources")
+        return True
+
+    def run_part(self, name: str, check: Callable[[], str]) -> Record:
+        """Runs one part of the step and remembers its result. The check is like that of a step."""
+        began = time.monotonic()
+        has_passed = False
+        try:
+            figure = check()
+            has_passed = True
+        except StepFailed as failure:
+            figure = str(failure)
+        self.require_same_sources()
+        record = Record(
+            name=self.step.parts + name,
+            fingerprint=self.fingerprint,
+            has_passed=has_passed,
+            figure=figure,
+            seconds=time.monotonic() - began,
+        )
+        self.state.add(record)
+        return record
 
     def note(self, line: str) -> None:
         with self.log.open("a") as file:

@@ -3,6 +3,7 @@
 from functools import partial
 
 from verify import chaos, checks
+from verify.mutants import seeded_bugs
 from verify.packages import packages
 from verify.sources import Scope
 from verify.step import Step
@@ -59,7 +60,7 @@ STEPS: tuple[Step, ...] = (
 LONG_STEPS: tuple[Step, ...] = (
     Step("seeds-2000", partial(checks.fixed_seeds, count=2000), CODE, limit_minutes=180),
     Step("chaos-full", partial(chaos.play, set_name="full"), CODE, limit_minutes=20, needs=_CHAOS, parts="chaos "),
-    Step("mutants", checks.seeded_bugs, CODE, limit_minutes=360),
+    Step("mutants", seeded_bugs, CODE, limit_minutes=240, parts="mutants "),
     Step("fuzz", partial(checks.fuzzing, seconds=10), CODE, limit_minutes=240),
     Step("install", checks.installation, PAGES_TOO),
 )

@@ -84,14 +84,17 @@ struct SeededTree {
 
     /// Builds programs and tests; what the compiler says goes where our own output goes.
     func build() throws {
-        MutantsCommand.progress("building the copy in \(path): the first time this takes a quarter of an hour")
+        MutantsCommand.progress("building the copy in \(path): the first time this takes half an hour or more")
         let arguments = [
             "tools/swift-build", "\(path)/.build/release.yaml", "-c", "release", "--build-tests", "--package-path",
             path,
         ]
         let log = "\(path)/build.log"
-        let end = try ChildProcess.run(
-            [ChildProcess.Order(program: "/usr/bin/env", arguments: arguments, log: log, limit: 7200)], atOnce: 1)
+        // With random hashes SwiftPM orders the features of a dependency anew, and then compiles it again.
+        let order = ChildProcess.Order(
+            program: "/usr/bin/env", arguments: arguments, log: log, limit: 10_800,
+            environment: ["SWIFT_DETERMINISTIC_HASHING": "1"])
+        let end = try ChildProcess.run([order], atOnce: 1)
         guard end[0].succeeded else {
             try Console.say("the copy does not build; see \(log)")
             throw ExitCode(1)
