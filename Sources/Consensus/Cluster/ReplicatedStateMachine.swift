@@ -49,6 +49,8 @@ package protocol ReplicatedStateMachine: AnyObject {
     func admits(_ change: MembershipProposal, in tables: inout TableTransaction) -> Bool?
     /// The rows written since the last call are in the store, up to `position`.
     func didCommit(_ changes: TableChanges, at position: LogPosition)
+    /// The work of freeing what the last commit has dropped from memory, if that is too much for the shard's thread.
+    func takeRelease() -> BackgroundWork?
     /// The whole table was replaced: at start, or by a snapshot.
     func didLoad(_ table: any TableReader, at position: LogPosition)
     /// Nil if the table is always small enough for the shard's thread to read.
@@ -61,6 +63,7 @@ package protocol ReplicatedStateMachine: AnyObject {
 
 extension ReplicatedStateMachine {
     package var compactionLimit: LogIndex? { nil }
+    package func takeRelease() -> BackgroundWork? { nil }
     package func makeLoader() -> (any TableLoader)? { nil }
     package func didLoad(_ table: any TableReader, at position: LogPosition, readBy loader: any TableLoader) {
         didLoad(table, at: position)

@@ -119,6 +119,18 @@ struct LargeSnapshotTests {
         #expect(try rowCount() == 0)
     }
 
+    @Test func `what a later commit drops is freed in the background too`() throws {
+        _ = try transfer()
+        try finishRead()
+        let isFreed = Answer<Bool>()
+        machine.release = .release { isFreed.set(true) }
+        try cluster.write("later=v", at: try #require(cluster.elect()))
+        cluster.run(milliseconds: 2_000) { machine.release == nil }
+        #expect(isFreed.value == nil)
+        cluster.background.last?.run()
+        #expect(isFreed.value == true)
+    }
+
     @Test func `a broken transfer is kept for a while, and then removed`() throws {
         _ = offer(dispatch.offer)
         cluster.run(milliseconds: 4_000)

@@ -15,6 +15,7 @@ final class RecordingOutbox: ShardOutbox {
 /// Stores `key=value` and gives back what stood there before. A write to `poison` halts the group.
 final class NotesMachine: ReplicatedStateMachine {
     var compactionLimit: LogIndex?
+    var release: BackgroundWork?
     /// How many rows the loader of the last snapshot had read.
     private(set) var rowsFromLoader: Int?
 
@@ -28,6 +29,7 @@ final class NotesMachine: ReplicatedStateMachine {
 
     func admits(_ change: MembershipProposal, in tables: inout TableTransaction) -> Bool? { true }
     func didCommit(_ changes: TableChanges, at position: LogPosition) {}
+    func takeRelease() -> BackgroundWork? { release.take() }
     func didLoad(_ table: any TableReader, at position: LogPosition) {}
     func makeLoader() -> (any TableLoader)? { NotesLoader() }
     func didLoad(_ table: any TableReader, at position: LogPosition, readBy loader: any TableLoader) {

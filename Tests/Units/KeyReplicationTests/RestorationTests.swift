@@ -1,3 +1,4 @@
+import Cluster
 import Identity
 import KeyModel
 import KeyReplication
@@ -83,6 +84,16 @@ struct RestorationTests {
         }
         let areEqual = groups[0].rows.values == groups[1].rows.values
         #expect(areEqual)
+    }
+
+    @Test(arguments: [(UInt64(10), false), (1001, true)])
+    func `a discard leaves the freeing of many keys to the background`(count: UInt64, isHandedOut: Bool) throws {
+        let group = try RestoreFixture()
+        try group.restore((1...count).map { .key(try RestoreFixture.key($0, named: "k\($0)")) }, then: held)
+        try group.take(.abandon(attempt: group.attempt, replacement: nil))
+        #expect(group.view.keyCount == 0)
+        #expect((group.replica.takeRelease() != nil) == isHandedOut)
+        #expect(group.replica.takeRelease() == nil)
     }
 
     @Test func `a second discard removes rows that stand before where the first one ended`() throws {

@@ -57,6 +57,7 @@ extension ShardCore {
             run.group.applied = run.applied
             if apply.membership != nil { run.group.refusals = HandoverRefusals() }
             run.group.machine.didCommit(apply.changes, at: run.applied)
+            if let release = run.group.machine.takeRelease() { effects.background.append(release) }
             run.group.published.publish(applied: run.applied.index)
         }
         for run in runs {

@@ -15,6 +15,7 @@ package final class KeyReplica: ReplicatedStateMachine {
     private let verifier: any ApprovalVerifier
     /// Applied since the last commit.
     private var changes: [AppliedChange] = []
+    private var release: BackgroundWork?
     /// Set while the rows are of a newer program than this one.
     private var isOutdated = false
 
@@ -121,10 +122,12 @@ package final class KeyReplica: ReplicatedStateMachine {
     }
 
     package func didCommit(_ changes: TableChanges, at position: LogPosition) {
-        view.update(changes, decoded: cache.keys, dropsContents: cache.hasDroppedContents, at: position)
+        release = view.update(changes, decoded: cache.keys, dropsContents: cache.hasDroppedContents, at: position)
         cache.committed()
         observer?.didApply(exchange(&self.changes, with: []), through: position.index, featureLevel: view.featureLevel)
     }
+
+    package func takeRelease() -> BackgroundWork? { release.take() }
 
     package func didLoad(_ table: any TableReader, at position: LogPosition) {
         let loader = newLoader()

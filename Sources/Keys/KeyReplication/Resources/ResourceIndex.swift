@@ -39,6 +39,8 @@ struct ResourceIndex: Sendable {
 
     // MARK: - Reading
 
+    var count: Int { entries.count }
+
     func resource(_ id: ResourceID) -> Resource? { entries[id]?.resource }
 
     func page(_ query: ResourceQuery, after: ResourceID?, limit: Int) -> [Resource] {

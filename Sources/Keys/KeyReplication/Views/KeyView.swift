@@ -1,3 +1,4 @@
+package import Cluster
 package import KeyModel
 package import Raft
 package import Storage
@@ -289,14 +290,16 @@ package final class KeyView: Sendable {
     // MARK: - Following
 
     /// Takes over what a commit changed. `decoded` has the keys among it that the caller knows decoded already.
-    /// With `dropsContents` all keys, tenants, usage and resources go first.
+    /// With `dropsContents` all keys, tenants, usage and resources go first, and the result frees them if they are many.
+    @discardableResult
     package func update(
         _ changes: TableChanges, decoded: [KeyID: KeyEntry] = [:], dropsContents: Bool = false, at position: LogPosition
-    ) {
+    ) -> BackgroundWork? {
         state.withLock { state in
-            if dropsContents { state.dropContents() }
+            let dropped = dropsContents ? state.dropContents() : nil
             for write in changes.writes { state.take(write.key, write.value, decoded: decoded) }
             state.finish(at: position)
+            return dropped?.release
         }
     }
 

@@ -82,11 +82,13 @@ struct KeyViewState: Sendable {
     // MARK: - Following
 
     /// The indexes cannot remove single keys, and only an abandoned restore removes any.
-    mutating func dropContents() {
+    mutating func dropContents() -> DroppedContents {
+        let dropped = DroppedContents(keys: keys, usage: usage, resources: resources)
         keys = KeyIndex()
         usage = RowsByID()
         tenants = [:]
         resources = ResourceIndex(catalog: resources.catalog)
+        return dropped
     }
 
     mutating func take(_ key: [UInt8], _ value: [UInt8]?, decoded: [KeyID: KeyEntry] = [:]) {

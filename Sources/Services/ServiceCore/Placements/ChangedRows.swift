@@ -72,6 +72,8 @@ package final class TrackedReplica: ReplicatedStateMachine {
         changed.note(changes)
     }
 
+    package func takeRelease() -> BackgroundWork? { replica.takeRelease() }
+
     package func didLoad(_ table: any TableReader, at position: LogPosition) {
         replica.didLoad(table, at: position)
         changed.stop()

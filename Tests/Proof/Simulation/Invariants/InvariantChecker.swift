@@ -189,6 +189,7 @@ final class CheckedStateMachine: ReplicatedStateMachine {
         inner.admits(change, in: &tables)
     }
     func didCommit(_ changes: TableChanges, at position: LogPosition) { inner.didCommit(changes, at: position) }
+    func takeRelease() -> BackgroundWork? { inner.takeRelease() }
     func didLoad(_ table: any TableReader, at position: LogPosition) { inner.didLoad(table, at: position) }
     func makeLoader() -> (any TableLoader)? { inner.makeLoader() }
     func didLoad(_ table: any TableReader, at position: LogPosition, readBy loader: any TableLoader) {
