@@ -1,6 +1,7 @@
 """Holders without a vote on real nodes: joining, absence, removal, and recoveries that involve them."""
 
 import json
+import re
 import shutil
 from pathlib import Path
 
@@ -115,6 +116,16 @@ def test_a_non_voter_serves_swaps_roles_and_leaves(site):
 
     apply(site, LISTED)
     assert opens_at(site, SOUTH, KEY, ciphertext)
+
+
+def test_a_removal_that_waits_for_a_wipe_says_so(site):
+    site.kill(SOUTH)
+
+    result = site.claviger("node", "remove", SOUTH, "--wait", "50", check=False)
+
+    assert result.code == 1
+    assert "not finished after 50 s" in result.stderr
+    assert re.search(rf"^waiting for \d+ s: .*{SOUTH}", result.text, re.MULTILINE), result.text
 
 
 def test_twenty_epochs_pass_an_absent_non_voter_and_a_receipt_waits_for_it(site):

@@ -29,6 +29,8 @@ struct FederationChange: Encodable {
 
     /// One call may need several rounds of consensus between continents.
     static let attemptTimeout = TimeAmount.seconds(3)
+    /// A step that lasts is named again after this time, so that a person can tell a wait from a hang.
+    private static let reminderInterval = Duration.seconds(30)
 
     /// The topology; nil for a change without one.
     let file: String?
@@ -106,6 +108,8 @@ struct FederationChange: Encodable {
         let began = ContinuousClock.now
         var left = steps
         var awaited: String?
+        var awaitedSince = began
+        var lastLine = began
         while true {
             var trouble = ""
             do {
@@ -113,8 +117,12 @@ struct FederationChange: Encodable {
                 for step in left where !rest.contains(step) { try progress("done: \(step)") }
                 left = rest
                 guard let next = left.first else { return }
-                if next != awaited { try progress("now:  \(next)") }
-                awaited = next
+                if next != awaited {
+                    try progress("now:  \(next)")
+                    awaited = next
+                    awaitedSince = .now
+                    lastLine = .now
+                }
             } catch let error as ClientError where !left.isEmpty && Self.isTemporary(error.code) {
                 trouble = " (\(error))"
             }
@@ -123,8 +131,14 @@ struct FederationChange: Encodable {
                     "not finished after \(time.components.seconds) s, at the step: \(left.first ?? "")\(trouble). "
                         + "Moves that have started continue; run the command again for the remaining steps")
             }
-            // Every call leaves an audit record, so a long wait asks less often.
-            try await Task.sleep(for: min(.seconds(2), .milliseconds(200) + (.now - began) / 20))
+            let waited = awaitedSince.duration(to: .now)
+            if .now >= lastLine + Self.reminderInterval {
+                try progress("waiting for \(waited.components.seconds) s: \(left.first ?? "")\(trouble)")
+                lastLine = .now
+            }
+            // Every call leaves an audit record, so a step that lasts is asked about less and less often.
+            let pause = min(Self.reminderInterval, .milliseconds(200) + waited / 10)
+            try await Task.sleep(until: min(.now + pause, began + time))
         }
     }
 
