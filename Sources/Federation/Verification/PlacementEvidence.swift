@@ -10,12 +10,18 @@ package struct PlacementEvidence: Sendable, Equatable {
         package let holders: [String]
         /// The nodes that held it and must have nothing of it any more.
         package let former: [String]
+        /// The keys of the epochs up to this one count as wiped everywhere. 0 for none.
+        package let wipedThrough: UInt32
 
-        package init(placement: String, jurisdictions: [String], holders: [String], former: [String] = []) {
+        package init(
+            placement: String, jurisdictions: [String], holders: [String], former: [String] = [],
+            wipedThrough: UInt32 = 0
+        ) {
             self.placement = placement
             self.jurisdictions = jurisdictions
             self.holders = holders
             self.former = former
+            self.wipedThrough = wipedThrough
         }
     }
 

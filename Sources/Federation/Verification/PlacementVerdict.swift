@@ -93,9 +93,19 @@ package struct PlacementVerdict: Sendable, Encodable, Equatable {
         if standing == .inside, rule.former.contains(node.name) {
             violations.append("\(node.name) has left '\(rule.placement)' and still holds material of it")
         }
+        checkWipes(of: epochs, at: node.name, by: rule)
         rows.append(
             Row(
                 placement: rule.placement, node: node.name, region: regionName,
                 jurisdictions: region?.jurisdictions ?? [], groups: groups, epochs: epochs, standing: standing))
+    }
+
+    private mutating func checkWipes(of epochs: [UInt32], at node: String, by rule: PlacementEvidence.Rule) {
+        let wiped = epochs.filter { $0 <= rule.wipedThrough }.map { "\($0)" }
+        guard !wiped.isEmpty else { return }
+        violations.append(
+            "\(node) holds epoch keys of '\(rule.placement)' that count as wiped (\(wiped.joined(separator: ", "))), "
+                + "so its disk may open destroyed versions. Run 'claviger doctor', replace the disk, and destroy any "
+                + "copy that it came from")
     }
 }

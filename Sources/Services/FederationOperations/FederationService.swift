@@ -134,6 +134,12 @@ package final class FederationService: Sendable {
         return result
     }
 
+    /// The last epoch of a placement up to which all keys count as wiped. Nil if this node's rows have none.
+    package func wipedThrough(in placement: String) -> EpochNumber? {
+        guard let name = try? PlacementName(placement) else { return nil }
+        return core.placements[name]?.view.wipedThrough
+    }
+
     /// Every client needs the cluster's id, regions, nodes and placements: whoever has a certificate may read them.
     package func authenticate(_ context: RequestContext) throws(KMSError) {
         guard !context.principal.isEmpty else { throw KMSError(.unauthenticated, "a client certificate is required") }

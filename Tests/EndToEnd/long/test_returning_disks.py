@@ -120,3 +120,29 @@ def test_a_fenced_node_goes_on_only_when_the_survivor_is_gone_too(federation, ci
     insist(federation, "placement", "recover", "eu", "--yes")
 
     assert insist(federation, "decrypt", stdin=ciphertext).stdout == KEY.encode()
+
+
+@pytest.mark.usefixtures("ciphertext")
+def test_a_wiped_epoch_key_that_returns_with_an_old_copy_of_a_disk_is_a_violation(federation, tmp_path):
+    data = federation.directory / "nodes" / NORTH / "data"
+    federation.kill(NORTH)
+    shutil.copytree(data, tmp_path / "copy")
+    federation.start(NORTH)
+    insist(federation, "placement", "turnover", "eu", "--wait")
+    federation.claviger("placement", "verify")
+
+    lose(federation, NORTH)
+    shutil.copytree(tmp_path / "copy", data)
+    launch(federation, NORTH)
+
+    def is_found():
+        result = federation.claviger("placement", "verify", "--allow-unreachable", check=False)
+        return result.code == 1 and f"{NORTH} holds epoch keys of 'eu' that count as wiped (1)" in result.text
+
+    wait_for("the epoch key is found", is_found)
+
+    lose(federation, NORTH)
+    launch(federation, NORTH)
+    insist(federation, "node", "rejoin", NORTH)
+    await_voters(federation, "eu")
+    insist(federation, "placement", "verify")

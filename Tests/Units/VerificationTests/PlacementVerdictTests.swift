@@ -55,6 +55,18 @@ struct PlacementVerdictTests {
         #expect(verdict.violations.count == 1)
     }
 
+    @Test func `an epoch key that counts as wiped is a violation even at a holder`() {
+        let rule = Evidence.Rule(
+            placement: "eu", jurisdictions: ["EU"], holders: ["eu-west", "eu-north"], wipedThrough: 2)
+        let nodes = [
+            Self.node("eu-west", [Self.holding("eu", epochs: [3])]),
+            Self.node("eu-north", [Self.holding("eu", epochs: [1, 2, 3])]),
+        ]
+        let violations = PlacementVerdict(Evidence(regions: Self.regions, rules: [rule], nodes: nodes)).violations
+        #expect(violations.count == 1)
+        #expect(violations.first?.hasPrefix("eu-north holds epoch keys of 'eu' that count as wiped (1, 2)") == true)
+    }
+
     @Test func `a region that a foreign jurisdiction can lay hands on is outside`() {
         let verdict = Self.verdict([Self.node("eu-base", [Self.holding("eu")])])
         #expect(verdict.rows.first?.standing == .outside)

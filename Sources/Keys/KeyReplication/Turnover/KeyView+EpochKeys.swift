@@ -11,6 +11,12 @@ extension KeyView {
         return assigned.filter { replica in holder(replica) != nil && !epochs.contains { $0.isMissing(at: replica) } }
     }
 
+    /// The last epoch up to which every wipe is confirmed or attested, so that no disk may have those keys.
+    package var wipedThrough: EpochNumber? {
+        guard let oldest = openEpochs.first?.number.rawValue, oldest > 0 else { return nil }
+        return epoch(EpochNumber(oldest - 1))?.number
+    }
+
     /// The epochs whose keys a recovery from this replica needs, and that are not among the `stored` check values.
     /// Call it on the thread that applies the log, so that the rows and the log belong together.
     ///

@@ -47,8 +47,8 @@ struct PlacementCommand: ParsableCommand {
     struct Verify: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "verify",
-            abstract: "Asks every node what it holds. Fails if key material is outside its placement, or if a node "
-                + "does not answer.")
+            abstract: "Asks every node what it holds. Fails if key material is outside its placement, if a wiped "
+                + "epoch key is back, or if a node does not answer.")
 
         @OptionGroup var federation: FederationOptions
 
@@ -62,8 +62,11 @@ struct PlacementCommand: ParsableCommand {
         }
 
         func run() async throws {
-            let survey = try await federation.survey()
-            let verdict = PlacementVerdict(survey.evidence)
+            let first = try await federation.survey()
+            // One node may have answered before its wipe and another after it, so a violation must show again.
+            let isSuspect = !PlacementVerdict(first.evidence(withWipesOf: first)).violations.isEmpty
+            let survey = isSuspect ? try await federation.survey() : first
+            let verdict = PlacementVerdict(survey.evidence(withWipesOf: first))
             let isClean = verdict.isClean(allowingGaps: allowUnreachable)
             try federation.output.item(
                 Result(verdict: verdict, isClean: isClean, formerHolders: FormerHolder.all(in: survey)),

@@ -117,8 +117,8 @@ package struct FederationSurvey: Sendable {
 }
 
 extension FederationSurvey {
-    /// The answers as evidence of where key material is.
-    package var evidence: PlacementEvidence {
+    /// The answers as evidence of where key material is. Wipes count as done if they do so in the `earlier` survey.
+    package func evidence(withWipesOf earlier: FederationSurvey) -> PlacementEvidence {
         PlacementEvidence(
             regions: federation.regions.map {
                 FederationTopology.Region(name: $0.name, cloud: $0.cloud, jurisdictions: $0.jurisdictions)
@@ -126,7 +126,7 @@ extension FederationSurvey {
             rules: federation.placements.map {
                 PlacementEvidence.Rule(
                     placement: $0.name, jurisdictions: $0.jurisdictions, holders: $0.allHolders,
-                    former: $0.wiping + $0.wiped + $0.abandoned)
+                    former: $0.wiping + $0.wiped + $0.abandoned, wipedThrough: earlier.wipedThrough(in: $0))
             },
             nodes: federation.nodes.map { node in
                 PlacementEvidence.Node(
@@ -134,6 +134,15 @@ extension FederationSurvey {
                     answer: answer(of: node.name).map { evidence(of: $0.inventory) },
                     silence: silence(of: node.name) ?? "")
             })
+    }
+
+    /// Only working holders count, because an abandoned history has other epochs under the same numbers.
+    private func wipedThrough(in placement: Claviger_V1_Placement) -> UInt32 {
+        let holders = federation.nodes.filter { placement.holders.contains($0.name) && takesPart($0) }
+        let working = holders.compactMap { answer(of: $0.name)?.inventory }.filter { inventory in
+            inventory.groups.contains { $0.id == placement.group && !$0.leader.isEmpty && $0.stopped.isEmpty }
+        }
+        return working.flatMap(\.epochs).filter { $0.placement == placement.name }.map(\.wipedThrough).max() ?? 0
     }
 
     /// Takes groups, placement names and epoch keys each on their own: any of them outside is a violation.

@@ -494,6 +494,10 @@ package nonisolated struct Claviger_V1_HeldEpoch: Sendable {
 
   package var epochs: [UInt32] = []
 
+  /// By this node's rows, every wipe of the epoch keys up to this one is confirmed or attested. 0 if there is no such
+  /// epoch, and from nodes before 0.3.
+  package var wipedThrough: UInt32 = 0
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -1643,7 +1647,7 @@ nonisolated extension Claviger_V1_InventoryRequest: SwiftProtobuf.Message, Swift
 
 nonisolated extension Claviger_V1_HeldEpoch: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".HeldEpoch"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}placement\0\u{1}epochs\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}placement\0\u{1}epochs\0\u{3}wiped_through\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1653,6 +1657,7 @@ nonisolated extension Claviger_V1_HeldEpoch: SwiftProtobuf.Message, SwiftProtobu
       switch fieldNumber {
       case 1: try { try decoder.decodeSingularStringField(value: &self.placement) }()
       case 2: try { try decoder.decodeRepeatedUInt32Field(value: &self.epochs) }()
+      case 3: try { try decoder.decodeSingularUInt32Field(value: &self.wipedThrough) }()
       default: break
       }
     }
@@ -1665,12 +1670,16 @@ nonisolated extension Claviger_V1_HeldEpoch: SwiftProtobuf.Message, SwiftProtobu
     if !self.epochs.isEmpty {
       try visitor.visitPackedUInt32Field(value: self.epochs, fieldNumber: 2)
     }
+    if self.wipedThrough != 0 {
+      try visitor.visitSingularUInt32Field(value: self.wipedThrough, fieldNumber: 3)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   package static func ==(lhs: Claviger_V1_HeldEpoch, rhs: Claviger_V1_HeldEpoch) -> Bool {
     if lhs.placement != rhs.placement {return false}
     if lhs.epochs != rhs.epochs {return false}
+    if lhs.wipedThrough != rhs.wipedThrough {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

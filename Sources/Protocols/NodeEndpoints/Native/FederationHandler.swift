@@ -210,6 +210,7 @@ package struct FederationHandler: NativeHandler {
             var message = Claviger_V1_HeldEpoch()
             message.placement = held.placement
             message.epochs = held.epochs
+            message.wipedThrough = federation.wipedThrough(in: held.placement)?.rawValue ?? 0
             return message
         }
         return reply
