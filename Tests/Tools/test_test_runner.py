@@ -91,7 +91,7 @@ def test_each_test_runs_once_in_the_mode_of_its_stage(project: Project) -> None:
         "StorageTests parallel",
         "RaftTests parallel",
         "PeeringTests serial",
-        "IdentityTests parallel",
+        "IdentityTests serial",
         "IntegrationTests serial",
     ]
 
@@ -139,8 +139,8 @@ def test_only_the_integration_stage_of_swift_takes_the_number_of_federations(pro
 
 def test_a_filter_keeps_the_modes(project: Project) -> None:
     project.plan(ONE_IN_EACH_STAGE)
-    assert project.run("--filter", "opens")[0] == 0
-    assert (project.root / "played").read_text() == "PeeringTests serial\nIdentityTests parallel\n"
+    assert project.run("--filter", "holds|opens")[0] == 0
+    assert (project.root / "played").read_text() == "RaftTests parallel\nPeeringTests serial\nIdentityTests serial\n"
 
 
 def test_a_filter_that_matches_nothing_is_an_error(project: Project) -> None:

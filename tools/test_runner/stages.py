@@ -23,7 +23,8 @@ TIMED = (
     "AuditTests",
 )
 # These targets start programs. They run apart, because Swift Testing's watch over exit tests takes the first dead
-# child of any kind for its own, and waits for ever behind one that is not.
+# child of any kind for its own, and waits for ever behind one that is not. They run one test after another, because
+# each blocks a thread of the pool while it waits for a child, and a test's time limit includes its wait for a thread.
 SPAWNING = ("IdentityTests", "LocalDeploymentTests", "ChaosTests", "ObjectStorageTests", "SealingTests")
 # This target starts a federation for nearly every test. One runs at a time, because unoptimized nodes need both cores.
 # Optimized nodes mostly wait, so `make verify` asks for two.
@@ -142,7 +143,7 @@ STAGES: tuple[Stage, ...] = (
     SwiftStage("computing", excluded=f"{_outside(COMPUTING)}|{_inside(LONG_COMPUTATIONS)}", is_parallel=True),
     LONG_COMPUTING_STAGE,
     SwiftStage("timed", excluded=_outside(TIMED), is_parallel=False),
-    SwiftStage("spawning", excluded=_outside(SPAWNING), is_parallel=True),
+    SwiftStage("spawning", excluded=_outside(SPAWNING), is_parallel=False),
     SwiftStage(
         "integration",
         excluded=f"{_outside(FEDERATIONS)}|{_inside(LONG_SUITES)}",
