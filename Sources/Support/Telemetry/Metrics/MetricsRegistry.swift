@@ -28,6 +28,8 @@ package final class MetricsRegistry: Sendable {
         var help: String
         var kind: String
         var series: [(labels: MetricLabels, value: Series)] = []
+        /// The place of each in `series`. A node registers thousands of series in one family when it starts.
+        var places: [MetricLabels: Int] = [:]
         var computed: [@Sendable () -> [MetricSample]] = []
     }
 
@@ -91,7 +93,8 @@ package final class MetricsRegistry: Sendable {
         families.withLock { families in
             let index = Self.index(of: name, help, kind, in: &families)
             guard families[index].kind == kind else { return new }
-            if let found = families[index].series.first(where: { $0.labels == labels }) { return found.value }
+            if let place = families[index].places[labels] { return families[index].series[place].value }
+            families[index].places[labels] = families[index].series.count
             families[index].series.append((labels, new))
             return new
         }
