@@ -126,7 +126,7 @@ def test_a_fenced_node_goes_on_only_when_the_survivor_is_gone_too(federation, ci
 def test_a_wiped_epoch_key_that_returns_with_an_old_copy_of_a_disk_is_a_violation(federation, tmp_path):
     data = federation.directory / "nodes" / NORTH / "data"
     federation.kill(NORTH)
-    shutil.copytree(data, tmp_path / "copy")
+    shutil.copytree(data, tmp_path / "copy", ignore=shutil.ignore_patterns("*.sock"))
     federation.start(NORTH)
     insist(federation, "placement", "turnover", "eu", "--wait")
     federation.claviger("placement", "verify")
