@@ -162,7 +162,7 @@ quick-tests: deps
 # Without PyPI the Swift tests still run, and the runner lists the pytest stage as skipped.
 test: deps-test quick-tests ## build quickly and run the tests (FILTER=regular-expression for some)
 	@tools/install-python $(PYTHON) --requirement tools/requirements.txt || true
-	@$(TOOL) test_runner --build $(QUICK) $(if $(value FILTER),--filter '$(subst ','\'',$(value FILTER))')
+	@$(TOOL) test_runner --build $(QUICK) $(if $(value FILTER),--filter '$(subst ','\'',$(value FILTER))',--python-files 2)
 
 verify: deps-interop deps-chaos ## prove this commit on the optimized build; resumes, and writes .build/verify/summary.txt
 	@$(TOOL) verify $(if $(STEPS),--only '$(STEPS)')

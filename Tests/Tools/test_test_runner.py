@@ -340,7 +340,7 @@ def test_long_python_files_run_side_by_side_and_each_result_counts_once(project:
             f"def test_skips(): pytest.skip('SKIPPED: no tool; install it')\n"
             f"def test_is_left_out(): assert False\n",
         )
-    status, output = project.run("--only", "pytest-long", "--federations", "2", "--filter", "meets|fails|skips")
+    status, output = project.run("--only", "pytest-long", "--python-files", "2", "--filter", "meets|fails|skips")
     assert status == 1
     assert output.splitlines()[-1] == "2 passed, 2 failed, 2 skipped"
     assert "install it" in output
@@ -349,6 +349,6 @@ def test_long_python_files_run_side_by_side_and_each_result_counts_once(project:
 def test_a_worker_that_dies_fails_its_stage(project: Project) -> None:
     project.python_tests("")
     project.write("Tests/EndToEnd/long/test_a.py", "import os\ndef test_dies(): os._exit(0)\ndef test_next(): pass\n")
-    status, output = project.run("--only", "pytest-long", "--federations", "2")
+    status, output = project.run("--only", "pytest-long", "--python-files", "2")
     assert status == 1
     assert "before its tests were done" in output

@@ -46,7 +46,14 @@ def _parser() -> argparse.ArgumentParser:
         type=int,
         choices=range(1, 5),
         default=1,
-        help="how many integration tests, or files of long Python tests, run at a time (default: %(default)s)",
+        help="how many integration tests run at a time (default: %(default)s)",
+    )
+    parser.add_argument(
+        "--python-files",
+        type=int,
+        choices=range(1, 5),
+        default=1,
+        help="how many files of Python tests run at a time (default: %(default)s)",
     )
     return parser
 
@@ -83,6 +90,7 @@ def main() -> int:
         limit_seconds=arguments.limit,
         cancelled_seconds=arguments.cancelled,
         federations=arguments.federations,
+        python_files=arguments.python_files,
     )
     supervisor = Supervisor(grace_seconds=_GRACE_SECONDS)
 

@@ -36,8 +36,10 @@ class Settings:
     limit_seconds: float | None
     # A test that has exceeded its own time limit may clean up for so long.
     cancelled_seconds: float
-    # So many tests that start a federation run at a time.
+    # So many Swift tests that start a federation run at a time.
     federations: int
+    # So many files of Python tests run at a time, each with its own federations.
+    python_files: int
 
 
 def run_stage(stage: Stage, settings: Settings, supervisor: Supervisor) -> list[Result]:
@@ -108,8 +110,8 @@ def _pytest_command(stage: PytestStage, settings: Settings, events: Path) -> lis
     command = [PYTHON, "-m", "pytest", *stage.folders, "--verbose", "--rootdir=.", "--continue-on-collection-errors"]
     command += [f"--ignore={folder}" for folder in stage.ignored]
     command += ["-p", "test_runner.pytest_plugin", f"--runner-events={events}", f"--runner-filter={settings.filter}"]
-    if stage.is_parallel and settings.federations > 1:
-        command += [f"--numprocesses={settings.federations}", "--dist=loadfile", "--max-worker-restart=0"]
+    if settings.python_files > 1:
+        command += [f"--numprocesses={settings.python_files}", "--dist=loadfile", "--max-worker-restart=0"]
     return command
 
 

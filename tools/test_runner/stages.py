@@ -84,8 +84,6 @@ class PytestStage:
     name: str
     folders: tuple[str, ...]
     ignored: tuple[str, ...] = ()
-    # Whether several of its files may run at a time, each with its own federations.
-    is_parallel: bool = False
     limit_seconds: float = 1800
 
 
@@ -111,20 +109,20 @@ LONG_STAGE = SwiftStage(
     "integration-long", excluded=_outside(LONG_SUITES), is_parallel=False, starts_federations=True, limit_seconds=3600
 )
 _LONG_FOLDER = "Tests/EndToEnd/long"
-LONG_PYTEST_STAGE = PytestStage("pytest-long", folders=(_LONG_FOLDER,), is_parallel=True, limit_seconds=3600)
+LONG_PYTEST_STAGE = PytestStage("pytest-long", folders=(_LONG_FOLDER,), limit_seconds=3600)
 # The tests in these folders need gigabytes of foreign clients.
 _AWS_FOLDER = "Tests/EndToEnd/aws_clients"
-AWS_STAGE = PytestStage("aws-clients", folders=(_AWS_FOLDER,), is_parallel=True)
+AWS_STAGE = PytestStage("aws-clients", folders=(_AWS_FOLDER,))
 _VAULT_FOLDER = "Tests/EndToEnd/vault_clients"
-VAULT_STAGE = PytestStage("vault-clients", folders=(_VAULT_FOLDER,), is_parallel=True)
+VAULT_STAGE = PytestStage("vault-clients", folders=(_VAULT_FOLDER,))
 _KMIP_FOLDER = "Tests/EndToEnd/kmip_clients"
-KMIP_STAGE = PytestStage("kmip-clients", folders=(_KMIP_FOLDER,), is_parallel=True)
+KMIP_STAGE = PytestStage("kmip-clients", folders=(_KMIP_FOLDER,))
 _PKCS11_FOLDER = "Tests/EndToEnd/pkcs11_clients"
-PKCS11_STAGE = PytestStage("pkcs11-clients", folders=(_PKCS11_FOLDER,), is_parallel=True)
+PKCS11_STAGE = PytestStage("pkcs11-clients", folders=(_PKCS11_FOLDER,))
 _KUBERNETES_FOLDER = "Tests/EndToEnd/kubernetes_clusters"
-KUBERNETES_STAGE = PytestStage("kubernetes", folders=(_KUBERNETES_FOLDER,), is_parallel=True)
+KUBERNETES_STAGE = PytestStage("kubernetes", folders=(_KUBERNETES_FOLDER,))
 _DATABASES_FOLDER = "Tests/EndToEnd/databases"
-DATABASES_STAGE = PytestStage("databases", folders=(_DATABASES_FOLDER,), is_parallel=True)
+DATABASES_STAGE = PytestStage("databases", folders=(_DATABASES_FOLDER,))
 LONG_STAGES = (
     LONG_COMPUTING_STAGE,
     LONG_STAGE,

@@ -32,7 +32,7 @@ def closures(context: Context) -> str:
 
 
 def tests(context: Context, stage: str) -> str:
-    options = ["--only", stage, "--strict", "--federations", "2"]
+    options = ["--only", stage, "--strict", "--federations", "2", "--python-files", "2"]
     output = context.run([sys.executable, "-m", "test_runner", "--build", BUILD, *options])
     counts = output.require(r"(\d+) passed, (\d+) failed, \d+ skipped$")
     failures = output.text.partition("\n== failed\n")[2]
