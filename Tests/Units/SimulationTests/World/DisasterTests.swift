@@ -35,10 +35,8 @@ struct DisasterTests {
         ([.restores, .writeCrashes], [.crashInHistoryStart]),
     ]
 
-    /// Without the kinds whose rarest event can take dozens of seeds.
-    static let quickKinds = kinds.filter {
-        Set($0.events).isDisjoint(with: [.versionReturned, .credentialRestored, .pendingLeaseLost])
-    }
+    /// A recovery and a restore. All kinds together take minutes without the optimizer.
+    static let quickKinds = kinds.filter { !Set($0.events).isDisjoint(with: [.placementRecovered, .backupRestored]) }
 
     /// Two placements and two clients, which is enough for every event.
     private static func result(of seed: UInt64, faults: Faults) throws -> SimulationResult {

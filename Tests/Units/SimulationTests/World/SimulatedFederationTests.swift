@@ -211,9 +211,9 @@ struct SimulatedFederationTests {
         ),
     ]
 
-    /// Without the kinds whose rarest event takes dozens of seeds.
+    /// The changes of members, programs and epochs. All kinds together take minutes without the optimizer.
     static let quickChanges = changes.filter {
-        Set($0.events).isDisjoint(with: [.halfMovedKeyNotRotated, .nonVoterAbandoned])
+        !Set($0.events).isDisjoint(with: [.replicaMoved, .nodeAdded, .votersChanged, .nodeUpgraded, .epochTurnedOver])
     }
 
     @Test("Each kind of reconfiguration takes effect", arguments: cases(changes, quick: quickChanges))
