@@ -290,7 +290,7 @@ package final class KeyView: Sendable {
     // MARK: - Following
 
     /// Takes over what a commit changed. `decoded` has the keys among it that the caller knows decoded already.
-    /// With `dropsContents` all keys, tenants, usage and resources go first, and the result frees them if they are many.
+    /// With `dropsContents` all keys, tenants, usage and resources go first. If they are many, the result frees them.
     @discardableResult
     package func update(
         _ changes: TableChanges, decoded: [KeyID: KeyEntry] = [:], dropsContents: Bool = false, at position: LogPosition
