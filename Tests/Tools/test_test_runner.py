@@ -19,6 +19,7 @@ from test_runner.skips import is_ci, read_allowed_skips
 
 TOOLS = Path(__file__).resolve().parents[2] / "tools"
 STAND_IN = Path(__file__).with_name("swift_stand_in.py")
+CORES = len(os.sched_getaffinity(0))
 ONE_IN_EACH_STAGE = {
     "StorageTests.Log/appends()": "pass",
     "RaftTests.Safety/holds()": "pass",
@@ -88,8 +89,8 @@ def test_each_test_runs_once_in_the_mode_of_its_stage(project: Project) -> None:
     assert output.endswith("\n5 passed, 0 failed, 1 skipped\n")
     assert "remedy: make deps-python" in output
     assert (project.root / "played").read_text().splitlines() == [
-        "StorageTests parallel",
-        "RaftTests parallel",
+        f"StorageTests {CORES}",
+        f"RaftTests {CORES}",
         "PeeringTests serial",
         "IdentityTests serial",
         "IntegrationTests serial",
@@ -140,7 +141,7 @@ def test_only_the_integration_stage_of_swift_takes_the_number_of_federations(pro
 def test_a_filter_keeps_the_modes(project: Project) -> None:
     project.plan(ONE_IN_EACH_STAGE)
     assert project.run("--filter", "holds|opens")[0] == 0
-    assert (project.root / "played").read_text() == "RaftTests parallel\nPeeringTests serial\nIdentityTests serial\n"
+    assert (project.root / "played").read_text() == f"RaftTests {CORES}\nPeeringTests serial\nIdentityTests serial\n"
 
 
 def test_a_filter_that_matches_nothing_is_an_error(project: Project) -> None:

@@ -101,7 +101,10 @@ def _swift_command(stage: SwiftStage, settings: Settings, events: Path) -> list[
         command += ["--filter", settings.filter]
     if stage.starts_federations and settings.federations > 1:
         command += ["--experimental-maximum-parallelization-width", str(settings.federations)]
-    elif not stage.is_parallel:
+    elif stage.is_parallel:
+        # The pool has one thread for each core. Further tests would wait for one while their time limits run.
+        command += ["--experimental-maximum-parallelization-width", str(len(os.sched_getaffinity(0)))]
+    else:
         command.append("--no-parallel")
     return command
 
