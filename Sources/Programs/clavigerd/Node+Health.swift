@@ -119,7 +119,7 @@ extension Node {
 
     private var standing: NodeFacts.Standing {
         if let fence = cluster.fence { return .fenced(fence) }
-        if cluster.diskAcceptance.refusal != nil { return .turnedAway }
+        if cluster.diskRefusal != nil { return .turnedAway }
         guard !controllers.directory.isRegistered else { return .member }
         if cluster.diskAcceptance.isUnknown(as: settings.node.name) { return .unknown }
         return directory.state.cluster == nil && placements.all.isEmpty ? .notJoined : .unregistered

@@ -178,6 +178,9 @@ extension Node {
         guard cluster.fence == nil else {
             return CommandLineAdvice.forFencedNode(fence.node, canReturn: fence.canReturn)
         }
+        if case .removed = cluster.diskRefusal?.cause {
+            return "a removed node cannot return: give it a new number in the topology, and apply that"
+        }
         return cluster.publishedStatuses.isEmpty
             ? "run `claviger node rejoin \(settings.node.name)`"
             : "keep its disk and run `claviger doctor`, which explains how to prepare for `claviger node rejoin "
@@ -188,7 +191,7 @@ extension Node {
     /// without a quorum, since rolling upgrades and Services depend on that; `refusal(in:)` says whether it serves.
     func readiness() -> Readiness {
         var reasons: [String] = []
-        if let refusal = cluster.fence ?? cluster.diskAcceptance.refusal?.text {
+        if let refusal = cluster.fence ?? cluster.diskRefusal?.text {
             reasons.append("\(refusal); \(recovery)")
         }
         if let problem = identityReloader.problem { reasons.append("node \(settings.node.name): \(problem)") }

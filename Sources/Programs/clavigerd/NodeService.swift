@@ -149,7 +149,7 @@ struct NodeService {
         var said: String?
         await node.cluster.watchDirectory(andPeers: true).run(pause: .milliseconds(500)) { _ in
             let fence = node.cluster.fence
-            let refusal = fence ?? node.cluster.diskAcceptance.refusal?.text
+            let refusal = fence ?? node.cluster.diskRefusal?.text
             if let refusal, refusal != said {
                 let finding =
                     fence == nil ? "this node's disk is not the one that its peers know" : "this node is fenced"

@@ -15,6 +15,7 @@ from disasters import (
     create_key,
     insist,
     launch,
+    log_of,
     lose,
 )
 
@@ -146,3 +147,25 @@ def test_a_wiped_epoch_key_that_returns_with_an_old_copy_of_a_disk_is_a_violatio
     insist(federation, "node", "rejoin", NORTH)
     await_voters(federation, "eu")
     insist(federation, "placement", "verify")
+
+
+@pytest.mark.usefixtures("ciphertext")
+def test_a_disk_of_an_earlier_federation_does_not_discredit_the_other_nodes(federation, tmp_path):
+    data = federation.directory / "nodes" / NORTH / "data"
+    federation.kill(NORTH)
+    shutil.move(data, tmp_path / "earlier")
+    lose(federation, WEST, CENTRAL)
+    federation.claviger("local", "up", "--topology", "topology.yaml")
+    lose(federation, NORTH)
+    shutil.move(tmp_path / "earlier", data)
+
+    launch(federation, NORTH)
+
+    def turned_away():
+        lines = federation.claviger("doctor", *at(federation, WEST)[:-1], check=False).text.splitlines()
+        return [line.split()[2] for line in lines if "but is turned away" in line]
+
+    for node in (WEST, CENTRAL):
+        wait_for(f"{node} is refused", lambda node=node: f"{node} was seen with another" in log_of(federation, node))
+    wait_for("only the earlier disk counts as turned away", lambda: turned_away() == [NORTH])
+    assert [node for node, state in federation.states().items() if state == "running"] == [WEST, CENTRAL]

@@ -12,6 +12,15 @@ extension ClusterNode {
         return fenceReason.withLock { $0 }
     }
 
+    /// Why the federation does not accept this node's disk.
+    ///
+    /// A peer with a disk from an earlier federation refuses every node of the present one. So a refusal does not count
+    /// if a quorum of the directory has confirmed this node since, or a moment ago.
+    package var diskRefusal: DiskRefusal? {
+        guard let age = freshness(of: GroupID(1)) else { return diskAcceptance.refusal }
+        return age < .seconds(2) ? nil : diskAcceptance.refusal(newerThan: .now - age)
+    }
+
     /// Stops every group, now and after each restart, and ends all connections. The stores are kept.
     package func enterFence(because reason: String) {
         // An empty disk has nothing to stop, and may be offered the next incarnation.

@@ -6,8 +6,8 @@ import Synchronization
 package final class DiskAcceptance: Sendable {
     private struct State {
         var accepted: [ReplicaID] = []
-        /// The last refusal of each peer, in the order of the first ones.
-        var refusals: [(peer: String, reason: String)] = []
+        /// The last refusal of each peer, in the order of the first ones, and since when the peer gives this reason.
+        var refusals: [(peer: String, reason: String, since: ContinuousClock.Instant)] = []
         var lastFence: (peer: String, at: ContinuousClock.Instant)?
     }
 
@@ -34,9 +34,9 @@ package final class DiskAcceptance: Sendable {
         state.withLock { state in
             state.lastFence = DiskRefusal(reason)?.isFence == true ? (peer, .now) : state.lastFence
             if let place = state.refusals.firstIndex(where: { $0.peer == peer }) {
-                state.refusals[place].reason = reason
+                if state.refusals[place].reason != reason { state.refusals[place] = (peer, reason, .now) }
             } else {
-                state.refusals.append((peer, reason))
+                state.refusals.append((peer, reason, .now))
             }
         }
         return DiskRefusal(reason)
@@ -53,6 +53,11 @@ package final class DiskAcceptance: Sendable {
     /// Why peers turn this node away: its disk is not the one they know.
     package var refusal: DiskRefusal? {
         state.withLock { $0.refusals.lazy.compactMap { DiskRefusal($0.reason) }.first }
+    }
+
+    /// As `refusal`, without those that peers gave before this time already.
+    func refusal(newerThan time: ContinuousClock.Instant) -> DiskRefusal? {
+        state.withLock { $0.refusals.lazy.filter { $0.since > time }.compactMap { DiskRefusal($0.reason) }.first }
     }
 
     /// Whether a peer turns this node away because its federation has no node of this name.
