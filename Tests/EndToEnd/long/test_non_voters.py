@@ -3,6 +3,8 @@
 import json
 import re
 import shutil
+import signal
+import subprocess
 from pathlib import Path
 
 import pytest
@@ -118,14 +120,28 @@ def test_a_non_voter_serves_swaps_roles_and_leaves(site):
     assert opens_at(site, SOUTH, KEY, ciphertext)
 
 
-def test_a_removal_that_waits_for_a_wipe_says_so(site):
+def test_a_waiting_removal_says_so_and_does_not_undo_the_change_of_another_operator(site):
     site.kill(SOUTH)
+    with subprocess.Popen(
+        ["claviger", "node", "remove", SOUTH, "--wait", "180"],
+        cwd=site.folder,
+        env=site.programs.environment(),
+        stdout=subprocess.PIPE,
+        stderr=subprocess.STDOUT,
+        text=True,
+    ) as removal:
+        try:
+            assert any(re.match(rf"waiting for \d+ s: .*{SOUTH}", line) for line in removal.stdout)
+            removal.send_signal(signal.SIGSTOP)
+            site.start(SOUTH)
+            apply(site, LISTED)
+            removal.send_signal(signal.SIGCONT)
 
-    result = site.claviger("node", "remove", SOUTH, "--wait", "50", check=False)
-
-    assert result.code == 1
-    assert "not finished after 50 s" in result.stderr
-    assert re.search(rf"^waiting for \d+ s: .*{SOUTH}", result.text, re.MULTILINE), result.text
+            assert "the removal would undo that" in removal.stdout.read()
+            assert removal.wait() == 1
+        finally:
+            removal.kill()
+    assert site.json("placement", "show", "eu")["nonVoters"] == [SOUTH]
 
 
 def test_twenty_epochs_pass_an_absent_non_voter_and_a_receipt_waits_for_it(site):

@@ -103,8 +103,12 @@ struct RemovalOptions: ParsableArguments {
 
     func run(successor: String) async throws {
         try await node.federation.reconfigure { client in
+            var scope: Claviger_V1_TopologyScope?
             func call(dryRun: Bool) async throws -> FederationChange.Answer {
-                try await client.removeNode(node.name, successor: successor, dryRun: dryRun, abandoning: change.abandon)
+                let answer = try await client.removeNode(
+                    node.name, successor: successor, dryRun: dryRun, abandoning: change.abandon, scope: scope)
+                if answer.hasScope { scope = answer.scope }
+                return answer
             }
             let plan = FederationChange(try await call(dryRun: true))
             let output = node.federation.output

@@ -29,13 +29,15 @@ extension FailoverClient {
 
     /// Takes the next steps of a node's removal, and says which are left.
     package func removeNode(
-        _ node: String, successor: String = "", dryRun: Bool, abandoning: [String] = []
+        _ node: String, successor: String = "", dryRun: Bool, abandoning: [String] = [],
+        scope: Claviger_V1_TopologyScope? = nil
     ) async throws(ClientError) -> Claviger_V1_ApplyTopologyResponse {
         var request = Claviger_V1_RemoveNodeRequest()
         request.node = node
         request.successor = successor
         request.dryRun = dryRun
         request.abandon = abandoning
+        if let scope { request.scope = scope }
         return try await send(FederationMethod.removeNode, request, route: .anywhere, mayHedge: dryRun, timeout: nil)
     }
 

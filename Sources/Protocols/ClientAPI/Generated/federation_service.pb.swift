@@ -420,9 +420,21 @@ package nonisolated struct Claviger_V1_RemoveNodeRequest: Sendable {
 
   package var abandon: [String] = []
 
+  /// From the last response to the same removal, as in ApplyTopologyRequest.
+  package var scope: Claviger_V1_TopologyScope {
+    get {_scope ?? Claviger_V1_TopologyScope()}
+    set {_scope = newValue}
+  }
+  /// Returns true if `scope` has been explicitly set.
+  package var hasScope: Bool {self._scope != nil}
+  /// Clears the value of `scope`. Subsequent reads from it will return its default value.
+  package mutating func clearScope() {self._scope = nil}
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
+
+  fileprivate var _scope: Claviger_V1_TopologyScope? = nil
 }
 
 package nonisolated struct Claviger_V1_TopologyStep: Sendable {
@@ -458,7 +470,7 @@ package nonisolated struct Claviger_V1_ApplyTopologyResponse: Sendable {
   /// What of the difference cannot be undone: "remove node NAME", "abandon node NAME", "remove placement NAME".
   package var removals: [String] = []
 
-  /// For the next ApplyTopologyRequest of this change.
+  /// For the next request of this change.
   package var scope: Claviger_V1_TopologyScope {
     get {_scope ?? Claviger_V1_TopologyScope()}
     set {_scope = newValue}
@@ -1489,7 +1501,7 @@ nonisolated extension Claviger_V1_TopologyScope: SwiftProtobuf.Message, SwiftPro
 
 nonisolated extension Claviger_V1_RemoveNodeRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".RemoveNodeRequest"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}node\0\u{1}successor\0\u{3}dry_run\0\u{1}abandon\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}node\0\u{1}successor\0\u{3}dry_run\0\u{1}abandon\0\u{1}scope\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1501,12 +1513,17 @@ nonisolated extension Claviger_V1_RemoveNodeRequest: SwiftProtobuf.Message, Swif
       case 2: try { try decoder.decodeSingularStringField(value: &self.successor) }()
       case 3: try { try decoder.decodeSingularBoolField(value: &self.dryRun) }()
       case 4: try { try decoder.decodeRepeatedStringField(value: &self.abandon) }()
+      case 5: try { try decoder.decodeSingularMessageField(value: &self._scope) }()
       default: break
       }
     }
   }
 
   package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
     if !self.node.isEmpty {
       try visitor.visitSingularStringField(value: self.node, fieldNumber: 1)
     }
@@ -1519,6 +1536,9 @@ nonisolated extension Claviger_V1_RemoveNodeRequest: SwiftProtobuf.Message, Swif
     if !self.abandon.isEmpty {
       try visitor.visitRepeatedStringField(value: self.abandon, fieldNumber: 4)
     }
+    try { if let v = self._scope {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 5)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1527,6 +1547,7 @@ nonisolated extension Claviger_V1_RemoveNodeRequest: SwiftProtobuf.Message, Swif
     if lhs.successor != rhs.successor {return false}
     if lhs.dryRun != rhs.dryRun {return false}
     if lhs.abandon != rhs.abandon {return false}
+    if lhs._scope != rhs._scope {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -79,7 +79,8 @@ package struct FederationHandler: NativeHandler {
             let request: Claviger_V1_RemoveNodeRequest = try decode(call)
             let steps = try await federation.remove(
                 node: request.node, successor: request.successor, isRehearsal: request.dryRun,
-                abandoning: request.abandon, wording: CommandLineAdvice.planWording, in: call.context())
+                abandoning: request.abandon, wording: CommandLineAdvice.planWording,
+                scope: request.hasScope ? TopologyScope(prefixes: request.scope.prefixes) : nil, in: call.context())
             return try encode(steps.message)
         case .inventory:
             try federation.authorizeRead(in: call.context())

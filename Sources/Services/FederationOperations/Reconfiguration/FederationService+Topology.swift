@@ -50,7 +50,7 @@ extension FederationService {
     /// Takes the next steps of a node's removal. An empty `successor` leaves the choice to the federation.
     package func remove(
         node: String, successor: String, isRehearsal: Bool, abandoning: [String],
-        wording: TopologySteps.Wording = .plain, in context: RequestContext
+        wording: TopologySteps.Wording = .plain, scope: TopologyScope? = nil, in context: RequestContext
     ) async throws(KMSError) -> TopologySteps {
         try await core.serve(.applyTopology, in: context) { call in
             // It moves replicas, which is more than `manageNodes` was ever given for.
@@ -58,10 +58,11 @@ extension FederationService {
             try await self.confirmDirectory(isNeeded: !isRehearsal)
             let caller = TopologySteps.Caller(
                 principal: context.principal, repeats: true, abandoned: abandoning, wording: wording)
-            let plan = try await self.plan {
+            var plan = try await self.plan {
                 try TopologySteps(from: $0, removing: node, successor: successor.isEmpty ? nil : successor, for: caller)
             }
             call.record.effect = isRehearsal ? "rehearsal" : "removal of node \(node)"
+            try plan.confine(to: scope, as: .removal)
             if !isRehearsal, !plan.lines.isEmpty { call.record.notes = [NoteText.list(plan.lines)] }
             return isRehearsal ? plan : try await self.carryOut(plan, in: context)
         }

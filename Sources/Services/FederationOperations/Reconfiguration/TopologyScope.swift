@@ -1,11 +1,23 @@
 package import KeyModel
 
-/// The differences that a caller's next request for the same topology may act on.
+/// The differences that a caller's next request for the same topology or removal may act on.
 ///
 /// A change takes many requests, and each compares the whole file with the federation. Without a scope, a command that
 /// waits for a move would undo what other operators change meanwhile. The scope begins as the plan that the operator
 /// saw, and loses each difference once it is gone.
 package struct TopologyScope: Hashable, Sendable {
+    /// What the caller has asked for.
+    package enum Change: String, Sendable {
+        case topology, removal
+
+        fileprivate var advice: String {
+            switch self {
+            case .topology: "Get the current file, and review it with `claviger topology plan`"
+            case .removal: "If the node is still to leave, run the command again"
+            }
+        }
+    }
+
     /// The beginnings of the lines that are within the scope. They name what differs, but not its values.
     package let prefixes: [String]
 
@@ -23,7 +35,7 @@ package struct TopologyScope: Hashable, Sendable {
     }
 
     /// Throws `invalidKeyState` if the plan has a difference that somebody else must have made.
-    func check(_ plan: TopologySteps) throws(KMSError) {
+    func check(_ plan: TopologySteps, of change: Change) throws(KMSError) {
         let known = Set(prefixes)
         let lasting = prefixes.filter(Self.isLasting)
         let further = plan.lines.filter { line in
@@ -33,9 +45,8 @@ package struct TopologyScope: Hashable, Sendable {
         guard !further.isEmpty else { return }
         throw KMSError(
             reason: .topologyRefused,
-            "stopped, because the federation was changed after the plan, and the topology would undo that: "
-                + "\(further.joined(separator: "; ")). Get the current file, and review it with "
-                + "`claviger topology plan`")
+            "stopped, because the federation was changed after the plan, and the \(change.rawValue) would undo that: "
+                + "\(further.joined(separator: "; ")). \(change.advice)")
     }
 
     /// The line's own prefix comes first. What is added may differ from the file at first, so its fields follow.
@@ -64,8 +75,10 @@ package struct TopologyScope: Hashable, Sendable {
 
 extension TopologySteps {
     /// Checks the plan against the scope of the request, if it has one, and notes the scope for the next request.
-    package mutating func confine(to former: TopologyScope?) throws(KMSError) {
-        try former?.check(self)
+    package mutating func confine(
+        to former: TopologyScope?, as change: TopologyScope.Change = .topology
+    ) throws(KMSError) {
+        try former?.check(self, of: change)
         scope = TopologyScope(after: self, within: former)
     }
 }

@@ -102,7 +102,7 @@ package struct TopologySteps: Sendable {
     package internal(set) var steps: [Step] = []
     /// What of the differences cannot be undone. Callers name these texts to allow them, so they stay as they are.
     package private(set) var removals: [String] = []
-    /// What the caller's next request may act on. Nil for a change without a file.
+    /// What the caller's next request may act on. Nil until the plan is confined.
     package internal(set) var scope: TopologyScope?
     /// The groups on whose reports the steps depend.
     private(set) var groupsToAsk: [DirectoryGroup] = []
