@@ -51,10 +51,12 @@ struct CachedVersionTests {
         #expect(text.hasSuffix("even if callers' caches still seal under it\n"))
     }
 
-    @Test func `a whole key can end at once, but not an old version of a key that has come back`() throws {
+    @Test func `a whole key can end at once, but not an old version of a key that can come back`() throws {
         try group.accept([policy, schedule(nil), .lifecycle(.changeState(name, version: second, .cancelDestruction))])
         #expect(try group.refusal(of: destroy) == .versionStillCached)
-        try group.accept([schedule(nil), destroy])
+        try group.accept([schedule(nil)])
+        #expect(try group.refusal(of: destroy) == .versionStillCached)
+        try group.accept([.lifecycle(.changeState(name, version: nil, .destroy(evenIfUsed: true)))])
     }
 
     @Test func `without a policy nothing waits, and a later policy leaves the destruction as it is`() throws {

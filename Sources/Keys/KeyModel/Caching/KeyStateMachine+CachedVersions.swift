@@ -21,7 +21,7 @@ extension KeyStateMachine {
         guard let before = keyLosingVersions(to: command.body, in: &table),
             let exposure = cacheExposure(of: before, in: &table),
             let after = try? preview(command, on: before, now: now, in: &table),
-            after.versions.contains(where: { !$0.state.isEnding })
+            !endsWholeKey(command.body, leaving: after)
         else { return }
         var latest: (version: KeyVersionNumber, end: Int64)?
         for (old, new) in zip(before.versions, after.versions) where old.state != .destroyed {
@@ -34,6 +34,12 @@ extension KeyStateMachine {
         // The date is rounded up, so that a retry at that second succeeds.
         let date = ApprovalGate.date(latest.end + 999)
         throw Refusal(.versionStillCached, .version(latest.version), .key(before.name), .name(date))
+    }
+
+    /// A destruction must take all versions, because the schedule of those that it leaves can still be cancelled.
+    private static func endsWholeKey(_ body: KeyCommand.Body, leaving key: Key) -> Bool {
+        if case .lifecycle(.changeState(_, _, .destroy)) = body { return key.isDestroyed }
+        return key.versions.allSatisfy(\.state.isEnding)
     }
 
     /// Nil unless the command can raise a floor, or schedule or destroy some versions of a key.

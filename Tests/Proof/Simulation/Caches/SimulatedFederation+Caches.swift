@@ -150,10 +150,11 @@ extension SimulatedFederation {
     func followCachedVersions(entryAt index: LogIndex, of known: GroupHistory) {
         guard case .key(let outcome) = known.outcomes[index], let key = outcome.key, key.caching.longestAge > 0,
             let command = known.applied[index].flatMap({ try? KeyCommandCodec.decode($0.payload) }),
-            !command.header.evenIfCached, key.versions.contains(where: { !$0.state.isEnding }),
+            !command.header.evenIfCached, !key.isDestroyed,
             case .lifecycle(.changeState(_, let number?, let change)) = command.body, change != .compromise,
             let version = key.version(number), version.activatedAt != nil, version.expiry == nil,
-            let stop = version.deactivatedAt, let destruction = version.destruction
+            let stop = version.deactivatedAt, let destruction = version.destruction,
+            version.state == .destroyed || key.versions.contains(where: { !$0.state.isEnding })
         else { return }
         let ended = destruction.destroyedAt ?? destruction.unusableSince
         checker.require(
