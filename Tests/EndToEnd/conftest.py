@@ -129,6 +129,12 @@ def partners(programs, request, tmp_path_factory) -> PartnerSite:
     return start_partners(programs, tmp_path_factory.mktemp("partners"), request)
 
 
+@pytest.fixture(scope="module")
+def module_partners(programs, request, tmp_path_factory) -> PartnerSite:
+    """The federations of `partners`, for one file whose tests change a partner or count all copies."""
+    return start_partners(programs, tmp_path_factory.mktemp("partners"), request)
+
+
 @pytest.fixture
 def own_partners(programs, request, tmp_path) -> PartnerSite:
     """The federations of `partners`, for this test alone."""

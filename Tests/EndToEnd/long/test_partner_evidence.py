@@ -18,9 +18,9 @@ DECLARED = "declared by the partner"
 
 
 @pytest.fixture(scope="module")
-def site(partners) -> Iterator[PublicationSite]:
+def site(module_partners) -> Iterator[PublicationSite]:
     """The bank has the key `kept`. It had `gone`, which is destroyed on both sides, and never had `private`."""
-    site = PublicationSite(partners)
+    site = PublicationSite(module_partners)
     for name in ("kept", "gone"):
         site.share(name, "--action decrypt --lease 1h")
     site.create("private")
