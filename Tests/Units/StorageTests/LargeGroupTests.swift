@@ -117,4 +117,16 @@ struct LargeGroupTests {
         }
         store.close()
     }
+
+    /// `claviger-bench snapshot` measures what these settings do for the syncs of other groups.
+    @Test("RocksDB writes a table to the disk one mebibyte at a time")
+    func tablesAreWrittenInParts() throws {
+        let directory = try TemporaryFolder()
+        try directory.makeStore().close()
+        let newest = try #require(directory.files(under: "live/db").filter { $0.hasPrefix("OPTIONS-") }.max())
+        let text = String(decoding: RawFile.read(directory.path + "/live/db/" + newest), as: UTF8.self)
+        let settings = Set(text.split(whereSeparator: \.isWhitespace))
+        #expect(settings.contains("bytes_per_sync=1048576"))
+        #expect(settings.contains("strict_bytes_per_sync=true"))
+    }
 }

@@ -3,7 +3,8 @@ import CRocksDB
 /// The settings every node's RocksDB is opened with.
 enum RocksTuning {
     /// Settings that the C API has no call for.
-    private static let text = "max_bgerror_resume_count=0;track_and_verify_wals_in_manifest=true"
+    private static let text =
+        "max_bgerror_resume_count=0;track_and_verify_wals_in_manifest=true;strict_bytes_per_sync=true"
     private static let mergeTrigger = "level0_file_num_compaction_trigger"
     private static let mebibyte = 1024 * 1024
 
@@ -65,6 +66,9 @@ enum RocksTuning {
         rocksdb_options_set_max_write_buffer_number(options, 4)
         rocksdb_options_set_db_write_buffer_size(options, 32 * mebibyte)
         rocksdb_options_set_max_total_wal_size(options, UInt64(64 * mebibyte))
+        // By default, a compaction syncs a table of 64 MiB at once, and the syncs of all calls wait behind it. With
+        // `strict_bytes_per_sync`, each part waits for the one before it, so parts cannot pile up on a slow disk.
+        rocksdb_options_set_bytes_per_sync(options, UInt64(mebibyte))
         // Where nothing was merged for want of room tables have piled up. The default would then stop writes, and with
         // them the shard's thread, until they are merged: for longer than an election. They are slowed down still.
         rocksdb_options_set_level0_stop_writes_trigger(options, Int32.max)
