@@ -64,14 +64,15 @@ package final class SnapshotSender: Sendable {
             while true {
                 guard gate.maySend(job.offer.group, to: job.to) else { throw outside(job.offer.group) }
                 let chunk = try job.source.chunk(next)
-                let started = ContinuousClock.now
                 let body = SnapshotWire.encode(offer: offer, chunk: chunk)
                 let timeout = chunk.isLast ? installTimeout(rows: job.offer.descriptor.totalRows) : callTimeout
                 next = try SnapshotWire.decode(
                     next: await network.call(.snapshotChunk, on: job.to, body: body, timeout: timeout))
                 if chunk.isLast { return true }
                 let share = Duration.nanoseconds(Int64(UInt64(chunk.bytes.count) * 1_000_000_000 / bytesPerSecond))
-                try await Task.sleep(until: started + share)
+                // The pause begins at the answer, so that even a slow receiver's shard is free between two chunks.
+                // Otherwise each step of another group's write waits for a chunk.
+                try await Task.sleep(for: share)
             }
         } catch {
             // The shard learns that it failed; consensus probes the follower and asks for another one.
