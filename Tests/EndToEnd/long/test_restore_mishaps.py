@@ -471,3 +471,28 @@ def test_records_that_are_missing_from_an_export_are_found_by_its_heads(site: Re
     plan = f"{site.release()} --dry-run --audit"
     assert "GAP" not in site.claviger(f"{plan} eu.jsonl").stderr
     assert "GAP: 1 record is missing" in site.claviger(f"{plan} cut.jsonl").stderr
+
+
+def test_a_redo_spares_the_cancelled_versions_of_a_key_that_was_scheduled_as_a_whole(federation: Federation) -> None:
+    site = RestoreSite(federation)
+    # A record lists up to four versions, and names more by their range.
+    versions = {"few": 2, "many": 7}
+    for key, count in versions.items():
+        site.create(key)
+        for _ in range(1, count):
+            site.claviger(f"key rotate eu/acme/{key}")
+        site.seal(key, f"last of {key}")
+    site.destroy("many", "--version 3")
+    site.back_up()
+    for key, count in versions.items():
+        site.claviger(f"key schedule-destroy eu/acme/{key} --even-if-used")
+        site.claviger(f"key cancel-destroy eu/acme/{key} --version {count}")
+    site.federation.allow(placement="eu", tenant="other", actions=["read"])
+    audit = site.export("policy other-admin")
+    site.lose_everything()
+
+    site.claviger(f"{site.release()} {audit} --redo --yes")
+
+    for key in versions:
+        site.expect_opens(f"last of {key}")
+        site.expect_refused(key, "disabled")

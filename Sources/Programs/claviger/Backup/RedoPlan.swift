@@ -44,6 +44,7 @@ enum RedoPlan {
                 schedules[key, default: []].append(place)
             case "cancelDestruction" where line.outcome == "ok":
                 for earlier in schedules[key, default: []] {
+                    if line.keyVersion != 0 { steps[earlier] = byVersion(steps[earlier], of: writes[earlier]) }
                     steps[earlier].removeAll { line.keyVersion == 0 || $0.version?.rawValue == line.keyVersion }
                 }
                 schedules[key]?.removeAll { steps[$0].isEmpty }
@@ -51,7 +52,7 @@ enum RedoPlan {
             case "destroyKey":
                 // Without a version the call destroyed what was scheduled, and left the others alone.
                 let scheduled = schedules[key, default: []].flatMap { steps[$0] }.map { $0.version?.rawValue ?? 0 }
-                let named = line.keyVersion != 0 ? [line.keyVersion] : destroyedVersions(in: line.effect)
+                let named = line.keyVersion != 0 ? [line.keyVersion] : versions(in: line.effect, that: "destroyed")
                 steps[place] = (named ?? (scheduled.isEmpty ? [0] : scheduled)).map { change($0, .destroyed) }
             default: break
             }
@@ -126,6 +127,15 @@ enum RedoPlan {
         return Array(1..<end)
     }
 
+    /// Splits the schedule of a whole key, so that one version can be cancelled. It stays whole if its record does not
+    /// name the versions.
+    private static func byVersion(_ schedule: [RepeatedChange], of line: AuditLine) -> [RepeatedChange] {
+        guard case .changeVersion(let key, nil, let kind, let time)? = schedule.first else { return schedule }
+        // Versions that a range leaves out were scheduled before, so only later cancellations spare them.
+        guard let numbers = versions(in: line.effect, that: "scheduled", allowsGaps: true) else { return schedule }
+        return numbers.map { .changeVersion(key, KeyVersionNumber($0), kind, at: time) }
+    }
+
     /// Reads `grant:ID revoked`. What follows a semicolon are notes.
     private static func revokedGrant(in effect: String, of key: KeyID) -> RepeatedChange? {
         let words = effect.prefix { $0 != ";" }.split { $0 == ":" || $0 == " " }
@@ -135,16 +145,16 @@ enum RedoPlan {
 
     /// Reads `version 1 destroyed, version 3 destroyed` and `7 versions from 1 to 7 destroyed`. Nil where the effect
     /// does not name the versions. What follows a semicolon is the caller's own text.
-    private static func destroyedVersions(in effect: String) -> [UInt32]? {
+    private static func versions(in effect: String, that state: Substring, allowsGaps: Bool = false) -> [UInt32]? {
         let parts = effect.prefix { $0 != ";" }.split(separator: ",").map { $0.split(separator: " ") }
-        if let words = parts.first, words.count >= 7, words[1] == "versions", words[6] == "destroyed",
+        if let words = parts.first, words.count >= 7, words[1] == "versions", words[6] == state,
             let count = UInt32(words[0]), let first = UInt32(words[3]), let last = UInt32(words[5])
         {
-            let isWholeRange = first >= 1 && first <= last && last <= Key.maximumVersions && last - first + 1 == count
-            return isWholeRange ? Array(first...last) : nil
+            guard first >= 1, first <= last, last <= Key.maximumVersions else { return nil }
+            return allowsGaps || last - first + 1 == count ? Array(first...last) : nil
         }
         guard parts.allSatisfy({ $0.count >= 3 && $0[0] == "version" }) else { return nil }
-        let numbers = parts.filter { $0[2] == "destroyed" }.compactMap { UInt32($0[1]) }
+        let numbers = parts.filter { $0[2] == state }.compactMap { UInt32($0[1]) }
         return numbers.isEmpty ? nil : numbers
     }
 }
