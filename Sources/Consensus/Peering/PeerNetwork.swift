@@ -30,13 +30,19 @@ package protocol PeerNetworkDelegate: AnyObject, Sendable {
     func peer(_ peer: PeerIdentity, sent frames: [PeerFrame])
     /// A peer that we dialed refused us, in its words. The network goes on trying.
     func peerDidRefuse(_ peer: PeerAddress, because reason: String)
+    /// Whether a node of this name has been removed from the federation.
+    func isFormerNode(_ name: String) -> Bool
     /// What a node is told whose name or number is not in the address book; nil if it never was a member.
-    func reasonToRefuse(formerNode name: String) -> String?
+    func reasonToRefuse(formerNode hello: PeerHello) -> String?
+    /// What this node's next hello says.
+    var lineage: UInt64 { get }
 }
 
 extension PeerNetworkDelegate {
     package func peerDidRefuse(_ peer: PeerAddress, because reason: String) {}
-    package func reasonToRefuse(formerNode name: String) -> String? { nil }
+    package func isFormerNode(_ name: String) -> Bool { false }
+    package func reasonToRefuse(formerNode hello: PeerHello) -> String? { nil }
+    package var lineage: UInt64 { 0 }
 }
 
 /// A request from one node to another outside of consensus: epoch keys, inventories, snapshot chunks.

@@ -76,6 +76,7 @@ struct RejoinIdentity {
                 try FenceFacts.setAside(group, in: store)
             }
         }
+        try store.setFact(nil, for: PeerDiskRegistry.lineageKey)
         let next = ReplicaID(node: identity.node, incarnation: incarnation)
         try NodeSecrets.open(seal) { () throws(CryptoError) in
             try EpochStore.handOver(

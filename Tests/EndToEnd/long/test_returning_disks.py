@@ -149,15 +149,27 @@ def test_a_wiped_epoch_key_that_returns_with_an_old_copy_of_a_disk_is_a_violatio
     insist(federation, "placement", "verify")
 
 
-@pytest.mark.usefixtures("ciphertext")
-def test_a_disk_of_an_earlier_federation_does_not_discredit_the_other_nodes(federation, tmp_path):
+def replace_disk(federation, node):
+    lose(federation, node)
+    launch(federation, node)
+    insist(federation, "node", "rejoin", node)
+    wait_for(f"{node} is ready", lambda: federation.states()[node] == "running")
+    await_voters(federation, "directory")
+    await_voters(federation, "eu")
+
+
+def check_that_only_the_earlier_disk_is_refused(federation, earlier):
+    """Sets the federation up again, and starts eu-north with its disk from before."""
+    others = [node for node in federation.states() if node != NORTH]
     data = federation.directory / "nodes" / NORTH / "data"
     federation.kill(NORTH)
-    shutil.move(data, tmp_path / "earlier")
-    lose(federation, WEST, CENTRAL)
+    shutil.move(data, earlier)
+    lose(federation, *others)
     federation.claviger("local", "up", "--topology", "topology.yaml")
+    sealed = create_key(federation)
     lose(federation, NORTH)
-    shutil.move(tmp_path / "earlier", data)
+    shutil.move(earlier, data)
+    written = {node: len(log_of(federation, node)) for node in others}
 
     launch(federation, NORTH)
 
@@ -165,7 +177,36 @@ def test_a_disk_of_an_earlier_federation_does_not_discredit_the_other_nodes(fede
         lines = federation.claviger("doctor", *at(federation, WEST)[:-1], check=False).text.splitlines()
         return [line.split()[2] for line in lines if "but is turned away" in line]
 
-    for node in (WEST, CENTRAL):
-        wait_for(f"{node} is refused", lambda node=node: f"{node} was seen with another" in log_of(federation, node))
+    for node in others:
+        wait_for(f"{node} is refused", lambda node=node: "Refused by" in log_of(federation, node)[written[node] :])
     wait_for("only the earlier disk counts as turned away", lambda: turned_away() == [NORTH])
-    assert [node for node, state in federation.states().items() if state == "running"] == [WEST, CENTRAL]
+    assert [node for node, state in federation.states().items() if state == "running"] == others
+
+    federation.kill(*others)
+    federation.start(*others)
+    assert insist(federation, "decrypt", *at(federation, CENTRAL), stdin=sealed).stdout == KEY.encode()
+    replace_disk(federation, NORTH)
+
+
+@pytest.mark.usefixtures("ciphertext")
+@pytest.mark.parametrize("replaced", [(), (NORTH,), (WEST, CENTRAL, NORTH)], ids=["none", "own", "all"])
+def test_a_disk_of_an_earlier_federation_does_not_discredit_the_other_nodes(federation, tmp_path, replaced):
+    for node in replaced:
+        replace_disk(federation, node)
+    check_that_only_the_earlier_disk_is_refused(federation, tmp_path / "earlier")
+
+
+def test_a_removal_fences_the_removed_disk_and_no_node_of_a_later_federation(start_federation, tmp_path):
+    spare = "  - {name: spare, number: 4, region: eu-west, host: 127.0.0.1, "
+    spare += "peerPort: 7404, apiPort: 7504, metricsPort: 7604}\n"
+    text = (ROOT / "topology/three.yaml").read_text(encoding="utf-8")
+    (tmp_path / "four.yaml").write_text(text.replace("\ndirectory:", f"{spare}\ndirectory:"), encoding="utf-8")
+    federation = start_federation(tmp_path / "four.yaml")
+    create_key(federation)
+    federation.kill("spare")
+    insist(federation, "node", "remove", "spare")
+
+    launch(federation, "spare")
+
+    await_fence(federation, "spare")
+    check_that_only_the_earlier_disk_is_refused(federation, tmp_path / "earlier")

@@ -6,11 +6,15 @@ import Wire
 
 @Suite("What a node makes of its peers' disks")
 struct PeerDiskRegistryTests {
-    private static func hello(_ incarnation: UInt16, disk: UInt8) -> PeerHello {
-        PeerHello(
+    private static func hello(_ incarnation: UInt16, disk: UInt8, lineage: UInt64 = 0, name: String = "n7")
+        -> PeerHello
+    {
+        var hello = PeerHello(
             cluster: [1], replica: ReplicaID(node: 7, incarnation: incarnation),
             store: Array(repeating: disk, count: 16),
-            node: "n7", region: "eu-west")
+            node: name, region: "eu-west")
+        hello.lineage = lineage
+        return hello
     }
 
     private final class Directory: Sendable {
@@ -58,12 +62,51 @@ struct PeerDiskRegistryTests {
         knowledge.isSuperseded = { $0.first == 4 }
         knowledge.removedNode = { $0 == "n7" ? 7 : nil }
         disks.consult(knowledge)
-        for refusal in [disks.judge(Self.hello(3, disk: 4)).refusal, disks.judge(formerNode: "n7")] {
+        for refusal in [disks.judge(Self.hello(3, disk: 4)).refusal, disks.judge(formerNode: Self.hello(1, disk: 1))] {
             let refusal = try #require(refusal)
             #expect(refusal.isFence && DiskRefusal(refusal.text) == refusal)
         }
-        #expect(disks.judge(formerNode: "n8") == nil)
+        #expect(disks.judge(formerNode: Self.hello(1, disk: 1, name: "n8")) == nil)
         #expect(disks.judge(Self.hello(1, disk: 1)).refusal == nil)
+    }
+
+    private func consult(lineage: UInt64) {
+        var knowledge = PeerDiskRegistry.Directory { [directory] _ in directory.entry.withLock { $0 } }
+        knowledge.isSuperseded = { $0.first == 4 }
+        knowledge.removedNode = { _ in 7 }
+        knowledge.lineage = { lineage }
+        disks.consult(knowledge)
+    }
+
+    @Test("A disk of another lineage is neither let in nor fenced", arguments: [1, 2, 3] as [UInt16])
+    func otherLineage(incarnation: UInt16) throws {
+        consult(lineage: 10)
+        directory.name(2, disk: 2)
+        let hello = Self.hello(incarnation, disk: 9, lineage: 20)
+        for refusal in [disks.judge(hello).refusal, disks.judge(formerNode: hello)] {
+            let refusal = try #require(refusal)
+            #expect(refusal.cause == .otherLineage && !refusal.isFence && DiskRefusal(refusal.text) == refusal)
+        }
+    }
+
+    @Test("A store that was met, is named or is listed by a backup is judged whatever its lineage")
+    func knownStores() {
+        consult(lineage: 10)
+        directory.name(1, disk: 1)
+        #expect(disks.judge(Self.hello(1, disk: 1, lineage: 20)).refusal == nil)
+        directory.name(2, disk: 2)
+        #expect(disks.judge(Self.hello(1, disk: 1, lineage: 20)).refusal?.isFence == true)
+        #expect(disks.judge(Self.hello(1, disk: 4, lineage: 20)).refusal?.cause == .superseded)
+    }
+
+    @Test("A node that starts knows its lineage before its directory does")
+    func storedLineage() throws {
+        #expect(disks.takeUnstoredLineage() == nil)
+        consult(lineage: 10)
+        let value = try #require(disks.takeUnstoredLineage())
+        #expect(disks.takeUnstoredLineage() == nil)
+        let restarted = PeerDiskRegistry(facts: [(PeerDiskRegistry.lineageKey, value)])
+        #expect(restarted.judge(Self.hello(1, disk: 1, lineage: 20)).refusal?.cause == .otherLineage)
     }
 
     @Test("A disk that the directory does not name is turned away though nobody here met the other one")

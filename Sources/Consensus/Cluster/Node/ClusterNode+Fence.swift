@@ -21,6 +21,12 @@ extension ClusterNode {
         return age < .seconds(2) ? nil : diskAcceptance.refusal(newerThan: .now - age)
     }
 
+    /// Keeps the directory's lineage on the disk. After a crash, peers connect before the directory's log is applied.
+    package func storeLineage() {
+        guard let value = peerDisks.takeUnstoredLineage() else { return }
+        shards.broadcast { .fact(key: PeerDiskRegistry.lineageKey, value: value) }
+    }
+
     /// Stops every group, now and after each restart, and ends all connections. The stores are kept.
     package func enterFence(because reason: String) {
         // An empty disk has nothing to stop, and may be offered the next incarnation.

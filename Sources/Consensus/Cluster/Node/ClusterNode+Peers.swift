@@ -35,7 +35,11 @@ extension ClusterNode: PeerNetworkDelegate {
         wasRefused(reason, by: peer.name)
     }
 
-    package func reasonToRefuse(formerNode name: String) -> String? {
-        fence == nil ? peerDisks.judge(formerNode: name)?.text : nil
+    package func isFormerNode(_ name: String) -> Bool { peerDisks.isFormerNode(name) }
+
+    package func reasonToRefuse(formerNode hello: PeerHello) -> String? {
+        fence == nil ? peerDisks.judge(formerNode: hello)?.text : nil
     }
+
+    package var lineage: UInt64 { peerDisks.lineage }
 }

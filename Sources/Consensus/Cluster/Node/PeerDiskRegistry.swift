@@ -7,6 +7,8 @@ package import Wire
 /// votes and entries that it acknowledged; it is turned away and must rejoin under a new incarnation.
 package final class PeerDiskRegistry: Sendable {
     package static let prefix: [UInt8] = Array("peer/".utf8)
+    /// The fact under which the directory's lineage is kept.
+    package static let lineageKey = prefix + Array("lineage".utf8)
 
     /// What the directory says of a node.
     package struct Entry: Hashable, Sendable {
@@ -29,6 +31,8 @@ package final class PeerDiskRegistry: Sendable {
         package var isConfirmed: @Sendable () -> Bool = { false }
         /// The number of the last removed node with this name.
         package var removedNode: @Sendable (_ name: String) -> UInt16? = { _ in nil }
+        /// Tells this directory from that of the same federation set up anew. Zero while it is unknown.
+        package var lineage: @Sendable () -> UInt64 = { 0 }
 
         package init(entry: @escaping @Sendable (UInt16) -> Entry?) { self.entry = entry }
     }
@@ -40,6 +44,7 @@ package final class PeerDiskRegistry: Sendable {
         var incarnations: [UInt16: UInt16]
         /// Stores of incarnations that the directory here does not know yet.
         var early: [ReplicaID: [UInt8]] = [:]
+        var storedLineage: UInt64 = 0
         var directory = Directory { _ in nil }
     }
 
@@ -53,6 +58,9 @@ package final class PeerDiskRegistry: Sendable {
             initial.stores[replica] = fact.value
             let node = replica.node
             initial.incarnations[node] = max(initial.incarnations[node] ?? 0, replica.incarnation)
+        }
+        if let fact = facts.first(where: { $0.key == Self.lineageKey && $0.value.count == 8 }) {
+            initial.storedLineage = fact.value.bigEndian(at: 0)
         }
         state = Mutex(initial)
     }
@@ -76,9 +84,27 @@ package final class PeerDiskRegistry: Sendable {
     /// The store that a replica had when this node met it.
     package func store(of replica: ReplicaID) -> [UInt8]? { state.withLock { $0.stores[replica] } }
 
-    /// What a node is told that has no place in the federation under this name; nil if it never had one.
-    package func judge(formerNode name: String) -> DiskRefusal? {
-        state.withLock { $0.directory }.removedNode(name).map { DiskRefusal(.removed(number: $0), of: name) }
+    /// The directory's lineage, or the stored one while the directory has none. Zero if there is neither.
+    package var lineage: UInt64 {
+        let present = state.withLock { $0.directory }.lineage()
+        return present != 0 ? present : state.withLock { $0.storedLineage }
+    }
+
+    /// The value that must be written down under `lineageKey`; nil if it has not changed.
+    package func takeUnstoredLineage() -> [UInt8]? {
+        let present = lineage
+        let stored = state.withLock { exchange(&$0.storedLineage, with: present) }
+        return stored == present ? nil : [UInt8](bigEndian: present)
+    }
+
+    func isFormerNode(_ name: String) -> Bool { state.withLock { $0.directory }.removedNode(name) != nil }
+
+    /// What a node is told that has no place in the federation under its name; nil if it never had one.
+    package func judge(formerNode hello: PeerHello) -> DiskRefusal? {
+        let directory = state.withLock { $0.directory }
+        guard let number = directory.removedNode(hello.node) else { return nil }
+        let isOther = isOfOtherLineage(hello, entry: directory.entry(number))
+        return DiskRefusal(isOther ? .otherLineage : .removed(number: number), of: hello.node)
     }
 
     /// Nil when the peer may take part, else the reason to turn it away. `isNew` says that the fact must be written
@@ -90,6 +116,7 @@ package final class PeerDiskRegistry: Sendable {
         let entry = directory.entry(node)
         let isPresent = entry?.offer == RejoinOffer(incarnation: incarnation, store: hello.store)
         if !isPresent, directory.isSuperseded(hello.store) { return (DiskRefusal(.superseded, of: hello.node), false) }
+        if isOfOtherLineage(hello, entry: entry) { return (DiskRefusal(.otherLineage, of: hello.node), false) }
         return state.withLock { state in
             let known = state.stores[hello.replica]
             let given = entry?.offer.incarnation
@@ -115,6 +142,16 @@ package final class PeerDiskRegistry: Sendable {
             state.incarnations[node] = incarnation
             return (nil, known == nil)
         }
+    }
+
+    /// Incarnations and removals say nothing about a disk of another lineage, so it is neither let in nor fenced. A
+    /// recovery can change the lineage too, so a store that is known here belongs to this federation in any case.
+    private func isOfOtherLineage(_ hello: PeerHello, entry: Entry?) -> Bool {
+        let own = lineage
+        guard own != 0, hello.lineage != 0, hello.lineage != own, entry?.offer.store != hello.store else {
+            return false
+        }
+        return state.withLock { !$0.stores.values.contains(hello.store) && $0.early[hello.replica] != hello.store }
     }
 
     /// An incarnation that the directory here does not know yet. It may lead the directory's group and be the only one

@@ -33,6 +33,8 @@ final class PeerConnection: @unchecked Sendable {
     var liveness = Liveness()
     /// The handshake lasts until the connection is open, so it covers TLS and the hello.
     private var handshake: HandshakeLimit.Pending?
+    /// The refusal of a removed node's name. It waits for the hello, which shows whether the disk is that node's.
+    private var pendingRefusal: Refused?
 
     init(engine: PeerEngine, dialed: PeerAddress?, purpose: ConnectionPurpose) {
         self.loop = engine.loop
@@ -78,7 +80,9 @@ final class PeerConnection: @unchecked Sendable {
             return refuse(Refused(reason: .certificate, text: "the certificate must have exactly one name, a node's"))
         }
         if let refused = engine.rules.check(certificate, dialed: dialed) {
-            return refuse(refused, node: certificate.name)
+            let isStranger = refused.reason == .unknownPeer && dialed == nil
+            guard isStranger, engine.delegate?.isFormerNode(certificate.name) == true else { return refuse(refused) }
+            pendingRefusal = refused
         }
         self.certificate = certificate
         if dialed != nil { sendOpening() }
@@ -174,9 +178,10 @@ final class PeerConnection: @unchecked Sendable {
     }
 
     /// A node that was removed is told so, since it may not know.
-    private func refuse(_ refused: Refused, node name: String) {
+    private func refuse(_ refused: Refused, after hello: PeerHello) {
         let isStranger = refused.reason == .unknownPeer || refused.reason == .replica
-        let text = isStranger ? engine.delegate?.reasonToRefuse(formerNode: name) : nil
+        let isCertified = hello.node == certificate?.name
+        let text = isStranger && isCertified ? engine.delegate?.reasonToRefuse(formerNode: hello) : nil
         refuse(Refused(reason: refused.reason, text: text ?? refused.text))
     }
 
@@ -237,8 +242,8 @@ final class PeerConnection: @unchecked Sendable {
         if dialed != nil, purpose != self.purpose {
             return refuse(Refused(reason: .unexpectedFrame, text: "another purpose than the dialed one"))
         }
-        if let refused = engine.rules.check(hello, under: certificate) {
-            return refuse(refused, node: certificate.name)
+        if let refused = pendingRefusal ?? engine.rules.check(hello, under: certificate) {
+            return refuse(refused, after: hello)
         }
         let identity = PeerIdentity(name: certificate.name, region: certificate.region, replica: hello.replica)
         if let reason = engine.delegate?.peerWillConnect(identity, hello: hello) {
@@ -258,8 +263,10 @@ final class PeerConnection: @unchecked Sendable {
     }
 
     private func sendOpening() {
+        var own = engine.configuration.hello
+        own.lineage = engine.delegate?.lineage ?? 0
         do throws(WireError) {
-            try send(.opening(engine.configuration.hello, purpose: purpose, process: engine.process))
+            try send(.opening(own, purpose: purpose, process: engine.process))
         } catch {
             refuse(Refused(reason: .malformed, text: "this node's own hello is not valid: \(error)"))
         }

@@ -14,6 +14,7 @@ extension PeerHello: WireValue {
         proto.protocolLow = protocolRange.lowerBound
         proto.protocolHigh = protocolRange.upperBound
         proto.sealingKey = Data(sealingKey)
+        proto.lineage = lineage
         return proto
     }
 
@@ -25,6 +26,7 @@ extension PeerHello: WireValue {
             cluster: [UInt8](proto.cluster), replica: ReplicaID(proto.replica), store: [UInt8](proto.store),
             node: proto.node, region: proto.region, protocolRange: proto.protocolLow...proto.protocolHigh,
             sealingKey: [UInt8](proto.sealingKey))
+        lineage = proto.lineage
         try checkShape()
     }
 

@@ -48,6 +48,9 @@ package nonisolated struct ProtoHello: Sendable {
 
   package var sealingKey: Data = Data()
 
+  /// from feature level 5 on
+  package var lineage: UInt64 = 0
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -417,7 +420,7 @@ fileprivate nonisolated let _protobuf_package = "claviger.wire"
 
 nonisolated extension ProtoHello: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".Hello"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}cluster\0\u{1}replica\0\u{1}store\0\u{1}node\0\u{1}region\0\u{3}protocol_low\0\u{3}protocol_high\0\u{3}sealing_key\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}cluster\0\u{1}replica\0\u{1}store\0\u{1}node\0\u{1}region\0\u{3}protocol_low\0\u{3}protocol_high\0\u{3}sealing_key\0\u{1}lineage\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -433,6 +436,7 @@ nonisolated extension ProtoHello: SwiftProtobuf.Message, SwiftProtobuf._MessageI
       case 6: try { try decoder.decodeSingularUInt32Field(value: &self.protocolLow) }()
       case 7: try { try decoder.decodeSingularUInt32Field(value: &self.protocolHigh) }()
       case 8: try { try decoder.decodeSingularBytesField(value: &self.sealingKey) }()
+      case 9: try { try decoder.decodeSingularUInt64Field(value: &self.lineage) }()
       default: break
       }
     }
@@ -463,6 +467,9 @@ nonisolated extension ProtoHello: SwiftProtobuf.Message, SwiftProtobuf._MessageI
     if !self.sealingKey.isEmpty {
       try visitor.visitSingularBytesField(value: self.sealingKey, fieldNumber: 8)
     }
+    if self.lineage != 0 {
+      try visitor.visitSingularUInt64Field(value: self.lineage, fieldNumber: 9)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -475,6 +482,7 @@ nonisolated extension ProtoHello: SwiftProtobuf.Message, SwiftProtobuf._MessageI
     if lhs.protocolLow != rhs.protocolLow {return false}
     if lhs.protocolHigh != rhs.protocolHigh {return false}
     if lhs.sealingKey != rhs.sealingKey {return false}
+    if lhs.lineage != rhs.lineage {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

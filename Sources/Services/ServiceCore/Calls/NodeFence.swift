@@ -24,6 +24,7 @@ package final class NodeFence: Sendable {
                 isTaken: entry.incarnation == 1 || entry.hasJoined)
         }
         knowledge.isSuperseded = { directory.state.cluster?.lostStores.contains($0) ?? false }
+        knowledge.lineage = { directory.state.cluster?.lineage ?? 0 }
         knowledge.removedNode = { name in
             let state = directory.state
             return state.nodes.last { $0.isRemoved && $0.name == name }?.number
@@ -65,6 +66,7 @@ package final class NodeFence: Sendable {
             let standing = Standing(state)
             guard standing != judged else { return .settled }
             judged = standing
+            cluster.storeLineage()
             let own = cluster.replica
             if let entry = state.node(own.node), entry.incarnation > own.incarnation {
                 let cause = DiskRefusal.Cause.fenced(incarnation: own.incarnation, newest: entry.incarnation)
@@ -80,10 +82,12 @@ package final class NodeFence: Sendable {
     private struct Standing: Equatable {
         let replicas: [UInt64]
         let lostStores: [[UInt8]]
+        let lineage: UInt64?
 
         init(_ state: DirectoryState) {
             replicas = state.nodes.map(\.replica)
             lostStores = state.cluster?.lostStores ?? []
+            lineage = state.cluster?.lineage
         }
     }
 }

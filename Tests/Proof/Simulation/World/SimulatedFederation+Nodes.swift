@@ -44,7 +44,7 @@ extension SimulatedFederation {
         node.gate.setRule(SimulatedGuard(plan: plan, region: node.region))
         node.peerDisks = PeerDiskRegistry(
             facts: (try? disk.facts(withPrefix: PeerDiskRegistry.prefix)) ?? [])
-        node.peerDisks.consult { [directory = node.directory] number in
+        var knowledge = PeerDiskRegistry.Directory { [directory = node.directory] number in
             directory.state.node(number).flatMap { entry in
                 entry.storeID.isEmpty
                     ? nil
@@ -53,6 +53,8 @@ extension SimulatedFederation {
                         isTaken: entry.incarnation == 1 || !entry.sealingKey.isEmpty)
             }
         }
+        knowledge.lineage = { [directory = node.directory] in directory.state.cluster?.lineage ?? 0 }
+        node.peerDisks.consult(knowledge)
         let core = ShardCore(configuration: configuration(of: node), store: disk, outbox: node.outbox) { _ in
             disk.die()
         }

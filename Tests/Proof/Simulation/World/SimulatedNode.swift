@@ -177,7 +177,10 @@ final class SimulatedNode {
     var replica: ReplicaID { Self.replica(of: number, incarnation) }
     var identity: PeerIdentity { PeerIdentity(name: name, region: region, replica: replica) }
     var hello: PeerHello {
-        PeerHello(cluster: SimulationPlan.cluster, replica: replica, store: storeID, node: name, region: region)
+        var own = PeerHello(
+            cluster: SimulationPlan.cluster, replica: replica, store: storeID, node: name, region: region)
+        own.lineage = peerDisks.lineage
+        return own
     }
 
     static func replica(of number: Int, _ incarnation: UInt16) -> ReplicaID {
