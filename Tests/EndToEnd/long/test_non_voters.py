@@ -5,6 +5,8 @@ import re
 import shutil
 import signal
 import subprocess
+from collections.abc import Iterator
+from contextlib import contextmanager
 from pathlib import Path
 
 import pytest
@@ -94,6 +96,22 @@ def apply(federation: Federation, listed: str) -> str:
     return federation.claviger("topology", "apply", str(file)).text
 
 
+@contextmanager
+def running(federation: Federation, *change: str) -> Iterator[subprocess.Popen[str]]:
+    with subprocess.Popen(
+        ["claviger", *change, "--wait", "180"],
+        cwd=federation.folder,
+        env=federation.programs.environment(),
+        stdout=subprocess.PIPE,
+        stderr=subprocess.STDOUT,
+        text=True,
+    ) as process:
+        try:
+            yield process
+        finally:
+            process.kill()
+
+
 def test_a_non_voter_serves_swaps_roles_and_leaves(site):
     ciphertext = create_key(site)
     assert opens_at(site, SOUTH, KEY, ciphertext)
@@ -122,26 +140,27 @@ def test_a_non_voter_serves_swaps_roles_and_leaves(site):
 
 def test_a_waiting_removal_says_so_and_does_not_undo_the_change_of_another_operator(site):
     site.kill(SOUTH)
-    with subprocess.Popen(
-        ["claviger", "node", "remove", SOUTH, "--wait", "180"],
-        cwd=site.folder,
-        env=site.programs.environment(),
-        stdout=subprocess.PIPE,
-        stderr=subprocess.STDOUT,
-        text=True,
-    ) as removal:
-        try:
-            assert any(re.match(rf"waiting for \d+ s: .*{SOUTH}", line) for line in removal.stdout)
-            removal.send_signal(signal.SIGSTOP)
-            site.start(SOUTH)
-            apply(site, LISTED)
-            removal.send_signal(signal.SIGCONT)
+    with running(site, "node", "remove", SOUTH) as removal:
+        assert any(re.match(rf"waiting for \d+ s: .*{SOUTH}", line) for line in removal.stdout)
+        removal.send_signal(signal.SIGSTOP)
+        site.start(SOUTH)
+        apply(site, LISTED)
+        removal.send_signal(signal.SIGCONT)
 
-            assert "the removal would undo that" in removal.stdout.read()
-            assert removal.wait() == 1
-        finally:
-            removal.kill()
+        assert "the removal would undo that" in removal.stdout.read()
+        assert removal.wait() == 1
     assert site.json("placement", "show", "eu")["nonVoters"] == [SOUTH]
+
+
+def test_a_wipe_is_not_done_because_its_node_answers_again(site):
+    site.kill(SOUTH)
+    with running(site, "node", "remove", SOUTH) as removal:
+        assert any(line.startswith("now:") and "it does not answer" in line for line in removal.stdout)
+        launch(site, SOUTH)
+
+        done = [line for line in removal.stdout if line.startswith("done:") and "wipe" in line]
+
+        assert done == [f"done: placement eu: wipe the replica at {SOUTH}\n"]
 
 
 def test_twenty_epochs_pass_an_absent_non_voter_and_a_receipt_waits_for_it(site):

@@ -171,7 +171,7 @@ struct TopologyStepsTests {
         #expect(early.obstacles.first?.hasSuffix("run `claviger federation upgrade`") == true)
         #expect(added.lines == ["~ placements.eu.nonVoters: [] -> [n4]"])
         #expect(added.commands == Self.assignment([1, 2, 3], [4]))
-        #expect(added.steps.last?.text == "placement eu: copy rows and epoch keys to n4, as non-voters")
+        #expect(added.steps.last?.text == "placement eu: copy rows and epoch keys to n4, as a non-voter")
     }
 
     @Test("A plan waits for the keys of a non-voter that runs, and not for one that is down")
@@ -181,7 +181,10 @@ struct TopologyStepsTests {
         for (isServing, isDown) in [(false, false), (true, false), (false, true)] {
             var observed = seen(try directory(nonVoters: [4]), unreachable: isDown ? [4] : [])
             observed.servingNonVoters = [2: Self.replicas(isServing ? [4] : [])]
-            counts.append(try TopologySteps(from: observed, to: topology, for: Self.ann).steps.count)
+            let plan = try TopologySteps(from: observed, to: topology, for: Self.ann)
+            let copy = "placement eu: copy rows and epoch keys to n4, as a non-voter"
+            #expect(plan.unawaitedSteps == (isDown ? [copy] : []))
+            counts.append(plan.steps.count)
         }
         #expect(counts == [1, 0, 0])
     }

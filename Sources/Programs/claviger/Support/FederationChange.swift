@@ -113,9 +113,9 @@ struct FederationChange: Encodable {
         while true {
             var trouble = ""
             do {
-                let rest = try await call().steps.map(\.text)
-                for step in left where !rest.contains(step) { try progress("done: \(step)") }
-                left = rest
+                let answer = try await call()
+                for line in Self.endings(of: left, in: answer) { try progress(line) }
+                left = answer.steps.map(\.text)
                 guard let next = left.first else { return }
                 if next != awaited {
                     try progress("now:  \(next)")
@@ -140,6 +140,21 @@ struct FederationChange: Encodable {
             let pause = min(Self.reminderInterval, .milliseconds(200) + waited / 10)
             try await Task.sleep(until: min(.now + pause, began + time))
         }
+    }
+
+    /// A line for each of the steps that the answer no longer lists.
+    private static func endings(of steps: [String], in answer: Answer) -> [String] {
+        let rest = answer.steps.map { withoutHint($0.text) }
+        return steps.map(withoutHint).filter { !rest.contains($0) }.map { step in
+            answer.unawaitedSteps.contains(step)
+                ? "NOT DONE: \(step). It goes on when the node answers: see `claviger doctor`" : "done: \(step)"
+        }
+    }
+
+    /// A hint in parentheses comes and goes while its step lasts.
+    private static func withoutHint(_ step: String) -> String {
+        guard step.hasSuffix(")"), let start = step.lastIndex(of: "(") else { return step }
+        return String(step[..<start].dropLast())
     }
 
     /// Whether an error can come of leaders and nodes that change.

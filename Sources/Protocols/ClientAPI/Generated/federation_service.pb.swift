@@ -480,6 +480,9 @@ package nonisolated struct Claviger_V1_ApplyTopologyResponse: Sendable {
   /// Clears the value of `scope`. Subsequent reads from it will return its default value.
   package mutating func clearScope() {self._scope = nil}
 
+  /// The texts of steps that are not known to be done, and that nothing waits for, such as the copy to an absent non-voter.
+  package var unawaitedSteps: [String] = []
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -1590,7 +1593,7 @@ nonisolated extension Claviger_V1_TopologyStep: SwiftProtobuf.Message, SwiftProt
 
 nonisolated extension Claviger_V1_ApplyTopologyResponse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".ApplyTopologyResponse"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}diff\0\u{3}consistency_token\0\u{1}obstacles\0\u{1}steps\0\u{1}removals\0\u{1}scope\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}diff\0\u{3}consistency_token\0\u{1}obstacles\0\u{1}steps\0\u{1}removals\0\u{1}scope\0\u{3}unawaited_steps\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1604,6 +1607,7 @@ nonisolated extension Claviger_V1_ApplyTopologyResponse: SwiftProtobuf.Message, 
       case 4: try { try decoder.decodeRepeatedMessageField(value: &self.steps) }()
       case 5: try { try decoder.decodeRepeatedStringField(value: &self.removals) }()
       case 6: try { try decoder.decodeSingularMessageField(value: &self._scope) }()
+      case 7: try { try decoder.decodeRepeatedStringField(value: &self.unawaitedSteps) }()
       default: break
       }
     }
@@ -1632,6 +1636,9 @@ nonisolated extension Claviger_V1_ApplyTopologyResponse: SwiftProtobuf.Message, 
     try { if let v = self._scope {
       try visitor.visitSingularMessageField(value: v, fieldNumber: 6)
     } }()
+    if !self.unawaitedSteps.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.unawaitedSteps, fieldNumber: 7)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1642,6 +1649,7 @@ nonisolated extension Claviger_V1_ApplyTopologyResponse: SwiftProtobuf.Message, 
     if lhs.steps != rhs.steps {return false}
     if lhs.removals != rhs.removals {return false}
     if lhs._scope != rhs._scope {return false}
+    if lhs.unawaitedSteps != rhs.unawaitedSteps {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -280,6 +280,7 @@ extension TopologySteps {
         message.diff = lines
         message.obstacles = obstacles
         message.removals = removals
+        message.unawaitedSteps = unawaitedSteps
         if let scope { message.scope.prefixes = scope.prefixes }
         message.steps = steps.map { step in
             var row = Claviger_V1_TopologyStep()

@@ -30,12 +30,12 @@ extension TopologySteps {
     /// wait comes last for the same reason.
     mutating func awaitService(by nonVoters: [UInt16], of group: DirectoryGroup) {
         let serving = seen.servingNonVoters[group.id]
-        let copying = nonVoters.filter { number in
-            guard group.nonVoterNodes.contains(number) else { return !group.nodes.contains(number) }
+        for number in nonVoters where !group.nodes.contains(number) {
+            let isNew = !group.nonVoterNodes.contains(number)
+            guard isNew || serving?.contains(replica(number)) != true else { continue }
             let isRunning = state.node(number)?.hasJoined == true && !seen.unreachable.contains(number)
-            return isRunning && serving?.contains(replica(number)) == false
+            let text = "placement \(group.placement): copy rows and epoch keys to \(name(number)), as a non-voter"
+            if isNew || isRunning && serving != nil { add(.finish, text) } else { unawaitedSteps.append(text) }
         }
-        guard !copying.isEmpty else { return }
-        add(.finish, "placement \(group.placement): copy rows and epoch keys to \(names(copying)), as non-voters")
     }
 }

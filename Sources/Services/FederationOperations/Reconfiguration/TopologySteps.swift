@@ -100,6 +100,8 @@ package struct TopologySteps: Sendable {
     /// The differences that cannot be applied. While there is one, nothing may be changed.
     package private(set) var obstacles: [String] = []
     package internal(set) var steps: [Step] = []
+    /// The texts of steps that are not known to be done, and that nothing waits for.
+    package internal(set) var unawaitedSteps: [String] = []
     /// What of the differences cannot be undone. Callers name these texts to allow them, so they stay as they are.
     package private(set) var removals: [String] = []
     /// What the caller's next request may act on. Nil until the plan is confined.
