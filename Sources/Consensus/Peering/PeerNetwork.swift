@@ -35,14 +35,14 @@ package protocol PeerNetworkDelegate: AnyObject, Sendable {
     /// What a node is told whose name or number is not in the address book; nil if it never was a member.
     func reasonToRefuse(formerNode hello: PeerHello) -> String?
     /// What this node's next hello says.
-    var lineage: UInt64 { get }
+    var lineage: DirectoryLineage? { get }
 }
 
 extension PeerNetworkDelegate {
     package func peerDidRefuse(_ peer: PeerAddress, because reason: String) {}
     package func isFormerNode(_ name: String) -> Bool { false }
     package func reasonToRefuse(formerNode hello: PeerHello) -> String? { nil }
-    package var lineage: UInt64 { 0 }
+    package var lineage: DirectoryLineage? { nil }
 }
 
 /// A request from one node to another outside of consensus: epoch keys, inventories, snapshot chunks.

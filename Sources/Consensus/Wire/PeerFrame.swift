@@ -12,8 +12,8 @@ package struct PeerHello: Hashable, Sendable {
     package var protocolRange: ClosedRange<UInt32>
     /// The node's HPKE public key (X-Wing), to which epoch keys are sealed.
     package var sealingKey: [UInt8]
-    /// Tells the sender's directory from that of the same federation set up anew. Zero if the sender does not know it.
-    package var lineage: UInt64 = 0
+    /// That of the sender's directory; nil if the sender does not know it.
+    package var lineage: DirectoryLineage?
 
     package init(
         cluster: [UInt8], replica: ReplicaID, store: [UInt8], node: String, region: String,

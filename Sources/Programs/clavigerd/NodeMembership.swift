@@ -48,7 +48,7 @@ struct NodeMembership: Sendable {
             // Peers that accept this disk have lost theirs too, and have nothing to offer. Nor have fenced ones.
             let knowing = others - Set(disk.accepted.map(\.node)).count - disk.fencedPeers
             if let offer = disk.offer(madeBy: min(needed, knowing)) { return keep(RejoinIdentity(offer)) }
-            if disk.refusal == nil, disk.accepted.count >= needed {
+            if !disk.isStillRefused, disk.accepted.count >= needed {
                 let hints = isFounder ? await node.controllers.addresses.askPeers() : []
                 if hints.contains(where: \.isFounded) { isFounder = false }
                 // New nodes accept each other. So all get a moment to say that the federation is there already.

@@ -22,6 +22,19 @@ from disasters import (
 from local_federation import ROOT, wait_for
 
 LATE = "eu/acme/late"
+SPARE = "spare"
+
+
+@pytest.fixture
+def four(start_federation, tmp_path):
+    """Three holders with a key, and a spare node that has no vote."""
+    spare = f"  - {{name: {SPARE}, number: 4, region: eu-west, host: 127.0.0.1, "
+    spare += "peerPort: 7404, apiPort: 7504, metricsPort: 7604}\n"
+    text = (ROOT / "topology/three.yaml").read_text(encoding="utf-8")
+    (tmp_path / "four.yaml").write_text(text.replace("\ndirectory:", f"{spare}\ndirectory:"), encoding="utf-8")
+    federation = start_federation(tmp_path / "four.yaml")
+    insist(federation, "decrypt", *at(federation, NORTH), stdin=create_key(federation))
+    return federation
 
 
 @pytest.fixture
@@ -158,17 +171,25 @@ def replace_disk(federation, node):
     await_voters(federation, "eu")
 
 
+def data_of(federation, node):
+    return federation.directory / "nodes" / node / "data"
+
+
+def set_up_again(federation, node, kept):
+    """Loses all disks but that of one node, which is set aside. Returns a ciphertext of the new federation."""
+    federation.kill(node)
+    shutil.move(data_of(federation, node), kept)
+    lose(federation, *(other for other in federation.states() if other != node))
+    federation.claviger("local", "up", "--topology", "topology.yaml")
+    return create_key(federation)
+
+
 def check_that_only_the_earlier_disk_is_refused(federation, earlier):
     """Sets the federation up again, and starts eu-north with its disk from before."""
     others = [node for node in federation.states() if node != NORTH]
-    data = federation.directory / "nodes" / NORTH / "data"
-    federation.kill(NORTH)
-    shutil.move(data, earlier)
-    lose(federation, *others)
-    federation.claviger("local", "up", "--topology", "topology.yaml")
-    sealed = create_key(federation)
+    sealed = set_up_again(federation, NORTH, earlier)
     lose(federation, NORTH)
-    shutil.move(earlier, data)
+    shutil.move(earlier, data_of(federation, NORTH))
     written = {node: len(log_of(federation, node)) for node in others}
 
     launch(federation, NORTH)
@@ -196,17 +217,63 @@ def test_a_disk_of_an_earlier_federation_does_not_discredit_the_other_nodes(fede
     check_that_only_the_earlier_disk_is_refused(federation, tmp_path / "earlier")
 
 
-def test_a_removal_fences_the_removed_disk_and_no_node_of_a_later_federation(start_federation, tmp_path):
-    spare = "  - {name: spare, number: 4, region: eu-west, host: 127.0.0.1, "
-    spare += "peerPort: 7404, apiPort: 7504, metricsPort: 7604}\n"
-    text = (ROOT / "topology/three.yaml").read_text(encoding="utf-8")
-    (tmp_path / "four.yaml").write_text(text.replace("\ndirectory:", f"{spare}\ndirectory:"), encoding="utf-8")
-    federation = start_federation(tmp_path / "four.yaml")
-    create_key(federation)
-    federation.kill("spare")
-    insist(federation, "node", "remove", "spare")
+def test_a_removal_fences_the_removed_disk_and_no_node_of_a_later_federation(four, tmp_path):
+    four.kill(SPARE)
+    insist(four, "node", "remove", SPARE)
 
-    launch(federation, "spare")
+    launch(four, SPARE)
 
-    await_fence(federation, "spare")
-    check_that_only_the_earlier_disk_is_refused(federation, tmp_path / "earlier")
+    await_fence(four, SPARE)
+    check_that_only_the_earlier_disk_is_refused(four, tmp_path / "earlier")
+
+
+def test_an_empty_disk_that_met_an_earlier_federation_joins_and_fences_nobody(four, tmp_path):
+    for node in (CENTRAL, SPARE):
+        replace_disk(four, node)
+    sealed = set_up_again(four, SPARE, tmp_path / "earlier")
+    four.kill(SPARE)
+    shutil.move(data_of(four, SPARE), tmp_path / "present")
+    shutil.move(tmp_path / "earlier", data_of(four, SPARE))
+    launch(four, SPARE)
+    lose(four, CENTRAL)
+    written = len(log_of(four, CENTRAL))
+    launch(four, CENTRAL)
+    insist(four, "node", "rejoin", CENTRAL)
+
+    def has_met_the_earlier_disk():
+        lines = log_of(four, CENTRAL)[written:].partition("rejoining as the next")[2].splitlines()
+        return any("Refused by" in line and SPARE in line for line in lines)
+
+    wait_for("the next incarnation meets the earlier disk", has_met_the_earlier_disk)
+    lose(four, SPARE)
+
+    assert insist(four, "decrypt", *at(four, CENTRAL), stdin=sealed).stdout == KEY.encode()
+    shutil.move(tmp_path / "present", data_of(four, SPARE))
+    four.start(SPARE)
+    insist(four, "doctor")
+
+
+def test_a_node_that_saw_the_first_recovery_yields_to_the_second_and_fences_nobody(four):
+    sealed = four.claviger("encrypt", KEY, stdin=b"kept").stdout
+    give_up_west_and_central(four)
+    # A plan reads the directory at a quorum, so the spare node knows of the fences afterwards.
+    insist(four, "topology", "plan", "topology.yaml", *at(four, SPARE))
+    launch(four, WEST)
+    await_fence(four, WEST)
+    four.kill(NORTH, SPARE)
+    insist(four, "placement", "recover", "--directory", "--from-fenced", WEST, "--yes", *at(four, WEST))
+    insist(four, "placement", "recover", "eu", "--yes")
+
+    launch(four, SPARE)
+
+    def has_left_its_history():
+        """The replica halts, unless the new history is longer and its snapshot replaces the rows."""
+        lines = four.claviger("doctor", *at(four, SPARE)[:-1], check=False).text.splitlines()
+        failures = [line for line in lines if line.startswith("failure")]
+        has_halted = any(SPARE in line and "stopped" in line for line in failures)
+        return has_halted or (failures and not any("is fenced" in line for line in failures))
+
+    wait_for("the spare node no longer follows the first recovery", has_left_its_history)
+    launch(four, NORTH)
+    await_fence(four, NORTH)
+    assert insist(four, "decrypt", *at(four, WEST), stdin=sealed).stdout == b"kept"

@@ -13,7 +13,7 @@ struct PeerDiskRegistryTests {
             cluster: [1], replica: ReplicaID(node: 7, incarnation: incarnation),
             store: Array(repeating: disk, count: 16),
             node: name, region: "eu-west")
-        hello.lineage = lineage
+        hello.lineage = DirectoryLineage(first: lineage, present: lineage)
         return hello
     }
 
@@ -74,18 +74,18 @@ struct PeerDiskRegistryTests {
         var knowledge = PeerDiskRegistry.Directory { [directory] _ in directory.entry.withLock { $0 } }
         knowledge.isSuperseded = { $0.first == 4 }
         knowledge.removedNode = { _ in 7 }
-        knowledge.lineage = { lineage }
+        knowledge.lineage = { (lineage, lineage) }
         disks.consult(knowledge)
     }
 
     @Test("A disk of another lineage is neither let in nor fenced", arguments: [1, 2, 3] as [UInt16])
-    func otherLineage(incarnation: UInt16) throws {
+    func otherSetup(incarnation: UInt16) throws {
         consult(lineage: 10)
         directory.name(2, disk: 2)
         let hello = Self.hello(incarnation, disk: 9, lineage: 20)
         for refusal in [disks.judge(hello).refusal, disks.judge(formerNode: hello)] {
             let refusal = try #require(refusal)
-            #expect(refusal.cause == .otherLineage && !refusal.isFence && DiskRefusal(refusal.text) == refusal)
+            #expect(refusal.cause == .otherSetup && !refusal.isFence && DiskRefusal(refusal.text) == refusal)
         }
     }
 
@@ -99,6 +99,31 @@ struct PeerDiskRegistryTests {
         #expect(disks.judge(Self.hello(1, disk: 4, lineage: 20)).refusal?.cause == .superseded)
     }
 
+    @Test("What an empty disk saw of another lineage counts against nobody, also after a restart")
+    func sightingOfOtherLineage() throws {
+        let earlier = Self.hello(2, disk: 9, lineage: 20)
+        #expect(disks.judge(earlier) == (nil, true))
+        let fact = try #require(disks.fact(of: earlier.replica))
+        let restarted = PeerDiskRegistry(facts: [(PeerDiskRegistry.key(earlier.replica), fact)])
+        #expect(restarted.judge(Self.hello(1, disk: 8, lineage: 20)).refusal?.isFence == true)
+        #expect(restarted.judge(Self.hello(1, disk: 1, lineage: 10)) == (nil, true))
+        consult(lineage: 10)
+        #expect(disks.judge(earlier).refusal?.cause == .otherSetup)
+        #expect(disks.judge(Self.hello(2, disk: 2)) == (nil, true))
+    }
+
+    @Test("A history that was given up does not fence the node from which the federation goes on")
+    func laterLineage() {
+        consult(lineage: 10)
+        directory.name(2, disk: 2)
+        #expect(disks.judge(Self.hello(2, disk: 2)) == (nil, true))
+        var reinstated = Self.hello(1, disk: 1, lineage: 10)
+        #expect(disks.judge(reinstated).refusal?.isFence == true)
+        reinstated.lineage = DirectoryLineage(first: 10, present: 11)
+        #expect(disks.judge(reinstated).refusal == nil)
+        #expect(disks.judge(formerNode: reinstated) == nil)
+    }
+
     @Test("A node that starts knows its lineage before its directory does")
     func storedLineage() throws {
         #expect(disks.takeUnstoredLineage() == nil)
@@ -106,7 +131,7 @@ struct PeerDiskRegistryTests {
         let value = try #require(disks.takeUnstoredLineage())
         #expect(disks.takeUnstoredLineage() == nil)
         let restarted = PeerDiskRegistry(facts: [(PeerDiskRegistry.lineageKey, value)])
-        #expect(restarted.judge(Self.hello(1, disk: 1, lineage: 20)).refusal?.cause == .otherLineage)
+        #expect(restarted.judge(Self.hello(1, disk: 1, lineage: 20)).refusal?.cause == .otherSetup)
     }
 
     @Test("A disk that the directory does not name is turned away though nobody here met the other one")

@@ -8,7 +8,9 @@ extension ClusterNode: PeerNetworkDelegate {
         guard fence == nil else { return DiskRefusal.ofFencedNode }
         let (refusal, isNew) = peerDisks.judge(hello)
         // Each shard writes it, so that none counts on the peer before it is on disk.
-        if isNew { shards.broadcast { .fact(key: PeerDiskRegistry.key(hello.replica), value: hello.store) } }
+        if isNew, let fact = peerDisks.fact(of: hello.replica) {
+            shards.broadcast { .fact(key: PeerDiskRegistry.key(hello.replica), value: fact) }
+        }
         return refusal.map(peerDisks.confirming)?.text
     }
 
@@ -41,5 +43,5 @@ extension ClusterNode: PeerNetworkDelegate {
         fence == nil ? peerDisks.judge(formerNode: hello)?.text : nil
     }
 
-    package var lineage: UInt64 { peerDisks.lineage }
+    package var lineage: DirectoryLineage? { peerDisks.lineage }
 }

@@ -8,6 +8,7 @@ package final class DiskAcceptance: Sendable {
         var accepted: [ReplicaID] = []
         /// The last refusal of each peer, in the order of the first ones, and since when the peer gives this reason.
         var refusals: [(peer: String, reason: String, since: ContinuousClock.Instant)] = []
+        var lastDiskRefusal: ContinuousClock.Instant?
         var lastFence: (peer: String, at: ContinuousClock.Instant)?
     }
 
@@ -33,6 +34,7 @@ package final class DiskAcceptance: Sendable {
         }
         state.withLock { state in
             state.lastFence = DiskRefusal(reason)?.isFence == true ? (peer, .now) : state.lastFence
+            if DiskRefusal(reason) != nil { state.lastDiskRefusal = .now }
             if let place = state.refusals.firstIndex(where: { $0.peer == peer }) {
                 if state.refusals[place].reason != reason { state.refusals[place] = (peer, reason, .now) }
             } else {
@@ -53,6 +55,13 @@ package final class DiskAcceptance: Sendable {
     /// Why peers turn this node away: its disk is not the one they know.
     package var refusal: DiskRefusal? {
         state.withLock { $0.refusals.lazy.compactMap { DiskRefusal($0.reason) }.first }
+    }
+
+    /// Whether a peer goes on refusing the disk. One that runs does so at each attempt, every few seconds. One that has
+    /// stopped may have had a disk of an earlier federation.
+    package var isStillRefused: Bool {
+        guard refusal != nil, let last = state.withLock({ $0.lastDiskRefusal }) else { return false }
+        return .now - last < .seconds(10)
     }
 
     /// As `refusal`, without those that peers gave before this time already.

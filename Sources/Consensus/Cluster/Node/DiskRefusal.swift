@@ -12,7 +12,7 @@ package struct DiskRefusal: Hashable, Sendable {
         /// The disk is from before the federation was set up anew and restored.
         case superseded
         /// The two nodes belong to different setups of the federation, and neither knows which one is in use.
-        case otherLineage
+        case otherSetup
         /// The node with this number has left the federation.
         case removed(number: UInt16)
     }
@@ -37,7 +37,7 @@ package struct DiskRefusal: Hashable, Sendable {
     package var isForOtherDisk: Bool { !isFence }
 
     /// Whether the federation goes on without the disk, so that its replicas must stop.
-    package var isFence: Bool { ![.replaced, .doubtful, .otherLineage].contains(cause) }
+    package var isFence: Bool { ![.replaced, .doubtful, .otherSetup].contains(cause) }
 
     /// As it is sent.
     package var text: String {
@@ -49,7 +49,7 @@ package struct DiskRefusal: Hashable, Sendable {
                 "replaced-disk: \(node) was seen with another disk; it may have lost acknowledged state and must rejoin"
             case .doubtful:
                 "replaced-disk: \(node) came with another disk before the directory here knows its seat"
-            case .otherLineage: "replaced-disk: \(node) and its peer have disks from different setups of the federation"
+            case .otherSetup: "replaced-disk: \(node) and its peer have disks from different setups of the federation"
             case .superseded: "fenced: \(node) has a disk from before the federation was restored"
             case .removed(let number): "fenced: \(node) was removed from the federation as number \(number)"
             }
@@ -73,7 +73,7 @@ package struct DiskRefusal: Hashable, Sendable {
             read = [DiskRefusal(.fenced(incarnation: incarnation, newest: newest), of: String(words[4]), offer: offer)]
         } else {
             let removal = words.last.flatMap { UInt16($0) }.map { [Cause.removed(number: $0)] } ?? []
-            read = ([Cause.replaced, .doubtful, .otherLineage, .superseded] + removal).map {
+            read = ([Cause.replaced, .doubtful, .otherSetup, .superseded] + removal).map {
                 DiskRefusal($0, of: String(words[1]), offer: offer)
             }
         }

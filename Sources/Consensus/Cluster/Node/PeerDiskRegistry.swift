@@ -31,20 +31,17 @@ package final class PeerDiskRegistry: Sendable {
         package var isConfirmed: @Sendable () -> Bool = { false }
         /// The number of the last removed node with this name.
         package var removedNode: @Sendable (_ name: String) -> UInt16? = { _ in nil }
-        /// Tells this directory from that of the same federation set up anew. Zero while it is unknown.
-        package var lineage: @Sendable () -> UInt64 = { 0 }
+        /// The numbers of a `DirectoryLineage`; nil before the directory has a record.
+        package var lineage: @Sendable () -> (first: UInt64, present: UInt64)? = { nil }
 
         package init(entry: @escaping @Sendable (UInt16) -> Entry?) { self.entry = entry }
     }
 
     private struct State {
-        /// By replica: the store that was seen.
-        var stores: [ReplicaID: [UInt8]]
-        /// By node number: the highest incarnation that was seen.
-        var incarnations: [UInt16: UInt16]
+        var sightings: [ReplicaID: DiskSighting] = [:]
         /// Stores of incarnations that the directory here does not know yet.
         var early: [ReplicaID: [UInt8]] = [:]
-        var storedLineage: UInt64 = 0
+        var storedLineage: DirectoryLineage?
         var directory = Directory { _ in nil }
     }
 
@@ -52,16 +49,11 @@ package final class PeerDiskRegistry: Sendable {
 
     /// Goes on from the facts that `key` names, as the store keeps them.
     package init(facts: [(key: [UInt8], value: [UInt8])]) {
-        var initial = State(stores: [:], incarnations: [:])
+        var initial = State()
         for fact in facts where fact.key.count == Self.prefix.count + 8 {
-            let replica = ReplicaID(fact.key.bigEndian(at: Self.prefix.count))
-            initial.stores[replica] = fact.value
-            let node = replica.node
-            initial.incarnations[node] = max(initial.incarnations[node] ?? 0, replica.incarnation)
+            initial.sightings[ReplicaID(fact.key.bigEndian(at: Self.prefix.count))] = DiskSighting(fact: fact.value)
         }
-        if let fact = facts.first(where: { $0.key == Self.lineageKey && $0.value.count == 8 }) {
-            initial.storedLineage = fact.value.bigEndian(at: 0)
-        }
+        initial.storedLineage = facts.first { $0.key == Self.lineageKey }.flatMap { DirectoryLineage(fact: $0.value) }
         state = Mutex(initial)
     }
 
@@ -81,20 +73,28 @@ package final class PeerDiskRegistry: Sendable {
         return noted
     }
 
-    /// The store that a replica had when this node met it.
-    package func store(of replica: ReplicaID) -> [UInt8]? { state.withLock { $0.stores[replica] } }
+    /// The store that a replica of this federation had when this node met it.
+    package func store(of replica: ReplicaID) -> [UInt8]? {
+        guard let sighting = state.withLock({ $0.sightings[replica] }) else { return nil }
+        return isOfOtherSetup(sighting.lineage) ? nil : sighting.store
+    }
 
-    /// The directory's lineage, or the stored one while the directory has none. Zero if there is neither.
-    package var lineage: UInt64 {
-        let present = state.withLock { $0.directory }.lineage()
-        return present != 0 ? present : state.withLock { $0.storedLineage }
+    /// The value that must be written down under `key` for a replica that is new.
+    package func fact(of replica: ReplicaID) -> [UInt8]? { state.withLock { $0.sightings[replica]?.fact } }
+
+    /// The directory's lineage, or the stored one while the directory is behind it.
+    package var lineage: DirectoryLineage? {
+        let stored = state.withLock { $0.storedLineage }
+        let numbers = state.withLock { $0.directory }.lineage()
+        guard let present = numbers.flatMap(DirectoryLineage.init(first:present:)) else { return stored }
+        return stored?.succeeds(present) == true ? stored : present
     }
 
     /// The value that must be written down under `lineageKey`; nil if it has not changed.
     package func takeUnstoredLineage() -> [UInt8]? {
         let present = lineage
         let stored = state.withLock { exchange(&$0.storedLineage, with: present) }
-        return stored == present ? nil : [UInt8](bigEndian: present)
+        return stored == present ? nil : present?.fact
     }
 
     func isFormerNode(_ name: String) -> Bool { state.withLock { $0.directory }.removedNode(name) != nil }
@@ -102,9 +102,9 @@ package final class PeerDiskRegistry: Sendable {
     /// What a node is told that has no place in the federation under its name; nil if it never had one.
     package func judge(formerNode hello: PeerHello) -> DiskRefusal? {
         let directory = state.withLock { $0.directory }
-        guard let number = directory.removedNode(hello.node) else { return nil }
-        let isOther = isOfOtherLineage(hello, entry: directory.entry(number))
-        return DiskRefusal(isOther ? .otherLineage : .removed(number: number), of: hello.node)
+        guard let number = directory.removedNode(hello.node), !isOfLaterLineage(hello) else { return nil }
+        let isOther = isStranger(hello, entry: directory.entry(number))
+        return DiskRefusal(isOther ? .otherSetup : .removed(number: number), of: hello.node)
     }
 
     /// Nil when the peer may take part, else the reason to turn it away. `isNew` says that the fact must be written
@@ -113,15 +113,18 @@ package final class PeerDiskRegistry: Sendable {
         let node = hello.replica.node
         let incarnation = hello.replica.incarnation
         let directory = state.withLock { $0.directory }
-        let entry = directory.entry(node)
+        let isLater = isOfLaterLineage(hello)
+        let history = isLater ? hello.lineage : lineage ?? hello.lineage
+        let entry = isLater ? nil : directory.entry(node)
         let isPresent = entry?.offer == RejoinOffer(incarnation: incarnation, store: hello.store)
         if !isPresent, directory.isSuperseded(hello.store) { return (DiskRefusal(.superseded, of: hello.node), false) }
-        if isOfOtherLineage(hello, entry: entry) { return (DiskRefusal(.otherLineage, of: hello.node), false) }
+        if isStranger(hello, entry: entry) { return (DiskRefusal(.otherSetup, of: hello.node), false) }
         return state.withLock { state in
-            let known = state.stores[hello.replica]
+            let sightings = state.sightings.filter { $0.key.node == node && $0.value.counts(in: history) }
+            let known = sightings[hello.replica]?.store
             let given = entry?.offer.incarnation
             let offer = entry.flatMap { !$0.isTaken && $0.offer.incarnation > incarnation ? $0.offer : nil }
-            let newest = max(state.incarnations[node] ?? 0, given ?? 0)
+            let newest = max(sightings.keys.map(\.incarnation).max() ?? 0, given ?? 0)
             if incarnation < newest {
                 // A fence stops a node for good. Another disk than the one that was fenced is an empty one, or belongs
                 // to a federation that was set up anew, and then this node is the outdated one.
@@ -138,20 +141,25 @@ package final class PeerDiskRegistry: Sendable {
             if [known, named].contains(where: { $0 != nil && $0 != hello.store }) {
                 return (DiskRefusal(.replaced, of: hello.node, offer: offer), false)
             }
-            state.stores[hello.replica] = hello.store
-            state.incarnations[node] = incarnation
+            if known == nil { state.sightings[hello.replica] = DiskSighting(store: hello.store, lineage: history) }
             return (nil, known == nil)
         }
     }
 
-    /// Incarnations and removals say nothing about a disk of another lineage, so it is neither let in nor fenced. A
-    /// recovery can change the lineage too, so a store that is known here belongs to this federation in any case.
-    private func isOfOtherLineage(_ hello: PeerHello, entry: Entry?) -> Bool {
-        let own = lineage
-        guard own != 0, hello.lineage != 0, hello.lineage != own, entry?.offer.store != hello.store else {
-            return false
-        }
-        return state.withLock { !$0.stores.values.contains(hello.store) && $0.early[hello.replica] != hello.store }
+    private func isOfOtherSetup(_ other: DirectoryLineage?) -> Bool {
+        guard let other, let own = lineage else { return false }
+        return other.first != own.first
+    }
+
+    /// Incarnations and removals say nothing about a disk of another setup, so it is neither let in nor fenced. A
+    /// recovery can lose the entry that gave the first lineage, so a store that is known here is no stranger.
+    private func isStranger(_ hello: PeerHello, entry: Entry?) -> Bool {
+        isOfOtherSetup(hello.lineage) && ![entry?.offer.store, store(of: hello.replica)].contains(hello.store)
+    }
+
+    /// The directory here lags or was given up then, so its fences and removals do not apply to the peer.
+    private func isOfLaterLineage(_ hello: PeerHello) -> Bool {
+        lineage.map { hello.lineage?.succeeds($0) == true } ?? false
     }
 
     /// An incarnation that the directory here does not know yet. It may lead the directory's group and be the only one

@@ -264,7 +264,7 @@ final class PeerConnection: @unchecked Sendable {
 
     private func sendOpening() {
         var own = engine.configuration.hello
-        own.lineage = engine.delegate?.lineage ?? 0
+        own.lineage = engine.delegate?.lineage
         do throws(WireError) {
             try send(.opening(own, purpose: purpose, process: engine.process))
         } catch {

@@ -14,7 +14,8 @@ extension PeerHello: WireValue {
         proto.protocolLow = protocolRange.lowerBound
         proto.protocolHigh = protocolRange.upperBound
         proto.sealingKey = Data(sealingKey)
-        proto.lineage = lineage
+        proto.lineage = lineage?.present ?? 0
+        proto.firstLineage = lineage?.first ?? 0
         return proto
     }
 
@@ -26,7 +27,7 @@ extension PeerHello: WireValue {
             cluster: [UInt8](proto.cluster), replica: ReplicaID(proto.replica), store: [UInt8](proto.store),
             node: proto.node, region: proto.region, protocolRange: proto.protocolLow...proto.protocolHigh,
             sealingKey: [UInt8](proto.sealingKey))
-        lineage = proto.lineage
+        lineage = DirectoryLineage(first: proto.firstLineage, present: proto.lineage)
         try checkShape()
     }
 

@@ -48,8 +48,10 @@ package nonisolated struct ProtoHello: Sendable {
 
   package var sealingKey: Data = Data()
 
-  /// from feature level 5 on
+  /// From feature level 5 on.
   package var lineage: UInt64 = 0
+
+  package var firstLineage: UInt64 = 0
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -420,7 +422,7 @@ fileprivate nonisolated let _protobuf_package = "claviger.wire"
 
 nonisolated extension ProtoHello: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".Hello"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}cluster\0\u{1}replica\0\u{1}store\0\u{1}node\0\u{1}region\0\u{3}protocol_low\0\u{3}protocol_high\0\u{3}sealing_key\0\u{1}lineage\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}cluster\0\u{1}replica\0\u{1}store\0\u{1}node\0\u{1}region\0\u{3}protocol_low\0\u{3}protocol_high\0\u{3}sealing_key\0\u{1}lineage\0\u{3}first_lineage\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -437,6 +439,7 @@ nonisolated extension ProtoHello: SwiftProtobuf.Message, SwiftProtobuf._MessageI
       case 7: try { try decoder.decodeSingularUInt32Field(value: &self.protocolHigh) }()
       case 8: try { try decoder.decodeSingularBytesField(value: &self.sealingKey) }()
       case 9: try { try decoder.decodeSingularUInt64Field(value: &self.lineage) }()
+      case 10: try { try decoder.decodeSingularUInt64Field(value: &self.firstLineage) }()
       default: break
       }
     }
@@ -470,6 +473,9 @@ nonisolated extension ProtoHello: SwiftProtobuf.Message, SwiftProtobuf._MessageI
     if self.lineage != 0 {
       try visitor.visitSingularUInt64Field(value: self.lineage, fieldNumber: 9)
     }
+    if self.firstLineage != 0 {
+      try visitor.visitSingularUInt64Field(value: self.firstLineage, fieldNumber: 10)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -483,6 +489,7 @@ nonisolated extension ProtoHello: SwiftProtobuf.Message, SwiftProtobuf._MessageI
     if lhs.protocolHigh != rhs.protocolHigh {return false}
     if lhs.sealingKey != rhs.sealingKey {return false}
     if lhs.lineage != rhs.lineage {return false}
+    if lhs.firstLineage != rhs.firstLineage {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

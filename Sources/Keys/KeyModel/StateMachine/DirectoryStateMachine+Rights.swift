@@ -20,7 +20,10 @@ extension DirectoryStateMachine {
         }
         var next = record
         next.featureLevel = level
-        if level >= FeatureLevel.safeRestores, next.lineage == 0 { next.lineage = UInt64(max(1, record.clock)) }
+        if level >= FeatureLevel.safeRestores, next.lineage == 0 {
+            next.lineage = UInt64(max(1, record.clock))
+            next.firstLineage = next.lineage
+        }
         table.setCluster(next)
         return .accepted
     }

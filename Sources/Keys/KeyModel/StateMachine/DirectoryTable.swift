@@ -56,6 +56,8 @@ package struct ClusterRecord: Hashable, Sendable {
     /// Tells this directory from that of the same federation set up anew: incarnations only rise within one lineage.
     /// This and what follows from feature level `safeRestores` on.
     package var lineage: UInt64 = 0
+    /// The lineage before any recovery from a fenced node changed it.
+    package var firstLineage: UInt64 = 0
     /// The ids of the stores that nodes had before the federation was set up anew, oldest first.
     package var lostStores: [[UInt8]] = []
     /// The backup whose policies are being installed; empty for none.

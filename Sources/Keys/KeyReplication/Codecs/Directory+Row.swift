@@ -97,6 +97,7 @@ extension ClusterRecord: StoredRow {
         voters = try proto.voters.map(nodeNumber)
         revocations = proto.revocations.map(Revocation.init(_:))
         lineage = proto.lineage
+        firstLineage = proto.hasFirstLineage ? proto.firstLineage : lineage
         lostStores = proto.lostStores.map { [UInt8]($0) }
         restoringPolicies = proto.restoringPolicies
     }
@@ -110,6 +111,7 @@ extension ClusterRecord: StoredRow {
         row.voters = voters.map(UInt32.init)
         row.revocations = revocations.map(\.proto)
         row.lineage = lineage
+        if firstLineage != lineage { row.firstLineage = firstLineage }
         row.lostStores = lostStores.map { Data($0) }
         row.restoringPolicies = restoringPolicies
         // The first level is not written: programs that know no other read these rows too.

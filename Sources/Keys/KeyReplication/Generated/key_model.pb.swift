@@ -3231,9 +3231,21 @@ package nonisolated struct ProtoClusterRow: Sendable {
 
   package var restoringPolicies: String = String()
 
+  /// absent while it equals lineage
+  package var firstLineage: UInt64 {
+    get {_firstLineage ?? 0}
+    set {_firstLineage = newValue}
+  }
+  /// Returns true if `firstLineage` has been explicitly set.
+  package var hasFirstLineage: Bool {self._firstLineage != nil}
+  /// Clears the value of `firstLineage`. Subsequent reads from it will return its default value.
+  package mutating func clearFirstLineage() {self._firstLineage = nil}
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
+
+  fileprivate var _firstLineage: UInt64? = nil
 }
 
 package nonisolated struct ProtoDirectoryCommandRow: @unchecked Sendable {
@@ -9238,7 +9250,7 @@ nonisolated extension ProtoRevocationRow: SwiftProtobuf.Message, SwiftProtobuf._
 
 nonisolated extension ProtoClusterRow: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".ClusterRow"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}cluster\0\u{1}operators\0\u{3}next_group\0\u{1}clock\0\u{3}feature_level\0\u{1}voters\0\u{2}\"revocations\0\u{1}lineage\0\u{3}lost_stores\0\u{3}restoring_policies\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}cluster\0\u{1}operators\0\u{3}next_group\0\u{1}clock\0\u{3}feature_level\0\u{1}voters\0\u{2}\"revocations\0\u{1}lineage\0\u{3}lost_stores\0\u{3}restoring_policies\0\u{3}first_lineage\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -9256,12 +9268,17 @@ nonisolated extension ProtoClusterRow: SwiftProtobuf.Message, SwiftProtobuf._Mes
       case 41: try { try decoder.decodeSingularUInt64Field(value: &self.lineage) }()
       case 42: try { try decoder.decodeRepeatedBytesField(value: &self.lostStores) }()
       case 43: try { try decoder.decodeSingularStringField(value: &self.restoringPolicies) }()
+      case 44: try { try decoder.decodeSingularUInt64Field(value: &self._firstLineage) }()
       default: break
       }
     }
   }
 
   package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
     if !self.cluster.isEmpty {
       try visitor.visitSingularBytesField(value: self.cluster, fieldNumber: 1)
     }
@@ -9292,6 +9309,9 @@ nonisolated extension ProtoClusterRow: SwiftProtobuf.Message, SwiftProtobuf._Mes
     if !self.restoringPolicies.isEmpty {
       try visitor.visitSingularStringField(value: self.restoringPolicies, fieldNumber: 43)
     }
+    try { if let v = self._firstLineage {
+      try visitor.visitSingularUInt64Field(value: v, fieldNumber: 44)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -9306,6 +9326,7 @@ nonisolated extension ProtoClusterRow: SwiftProtobuf.Message, SwiftProtobuf._Mes
     if lhs.lineage != rhs.lineage {return false}
     if lhs.lostStores != rhs.lostStores {return false}
     if lhs.restoringPolicies != rhs.restoringPolicies {return false}
+    if lhs._firstLineage != rhs._firstLineage {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -13,6 +13,9 @@ package import ServiceCore
 package final class RecoveryService: Sendable {
     /// The least time without a quorum. An election takes less.
     private static let patience = Duration.seconds(5)
+    /// A fenced node does not know the terms of the history that it gives up, and equal terms would hide from a learner
+    /// that its log differs. It skips this many times its number, so that two fenced nodes differ as well.
+    private static let fencedTermGap: UInt64 = 1_000_000
 
     private let federation: FederationService
     private let started = ContinuousClock.now
@@ -242,7 +245,10 @@ package final class RecoveryService: Sendable {
         if hasClaims {
             var claim = try claim(of: group, survey)
             claim.revocations = revocations(of: request)
-            if !request.fencedNode.isEmpty { claim.reinstated = federation.controller.ownEntry }
+            if !request.fencedNode.isEmpty {
+                claim.reinstated = federation.controller.ownEntry
+                start.term = Term(start.term.rawValue + Self.fencedTermGap * UInt64(core.cluster.replica.node))
+            }
             start.command = DirectoryCommandCodec.encode(DirectoryCommand(.claimGroup(claim), header: header(context)))
         }
         try await goOnAlone(with: group, start)

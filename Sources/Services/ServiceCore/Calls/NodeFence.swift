@@ -24,7 +24,7 @@ package final class NodeFence: Sendable {
                 isTaken: entry.incarnation == 1 || entry.hasJoined)
         }
         knowledge.isSuperseded = { directory.state.cluster?.lostStores.contains($0) ?? false }
-        knowledge.lineage = { directory.state.cluster?.lineage ?? 0 }
+        knowledge.lineage = { directory.state.cluster.map { ($0.firstLineage, $0.lineage) } }
         knowledge.removedNode = { name in
             let state = directory.state
             return state.nodes.last { $0.isRemoved && $0.name == name }?.number

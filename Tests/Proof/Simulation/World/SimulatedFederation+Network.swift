@@ -306,7 +306,9 @@ extension SimulatedFederation {
         node.judged.removeAll { $0.replica == replica }
         node.judged.append((replica, peer.process, true, false))
         node.gate.connected(peer.identity)
-        if isNew { node.inbox.append(.fact(key: PeerDiskRegistry.key(replica), value: peer.hello.store)) }
+        if isNew, let fact = node.peerDisks.fact(of: replica) {
+            node.inbox.append(.fact(key: PeerDiskRegistry.key(replica), value: fact))
+        }
         node.inbox.append(.peerUp(replica))
         return true
     }

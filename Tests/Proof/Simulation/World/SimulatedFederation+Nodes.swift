@@ -53,7 +53,9 @@ extension SimulatedFederation {
                         isTaken: entry.incarnation == 1 || !entry.sealingKey.isEmpty)
             }
         }
-        knowledge.lineage = { [directory = node.directory] in directory.state.cluster?.lineage ?? 0 }
+        knowledge.lineage = { [directory = node.directory] in
+            directory.state.cluster.map { ($0.firstLineage, $0.lineage) }
+        }
         node.peerDisks.consult(knowledge)
         let core = ShardCore(configuration: configuration(of: node), store: disk, outbox: node.outbox) { _ in
             disk.die()

@@ -72,6 +72,7 @@ struct GroupClaimTests {
         claim.reinstated = DirectoryTests.node(3)
         _ = directory.apply(.claimGroup(claim))
         #expect(directory.table.cluster()?.lineage != lineage)
+        #expect(directory.table.cluster()?.firstLineage == lineage)
     }
 
     @Test("A restore adds revocations, removes none, and never gives up a store that a node has")
