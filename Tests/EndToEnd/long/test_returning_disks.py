@@ -270,7 +270,7 @@ def test_a_node_that_saw_the_first_recovery_yields_to_the_second_and_fences_nobo
         """The replica halts, unless the new history is longer and its snapshot replaces the rows."""
         lines = four.claviger("doctor", *at(four, SPARE)[:-1], check=False).text.splitlines()
         failures = [line for line in lines if line.startswith("failure")]
-        has_halted = any(SPARE in line and "stopped" in line for line in failures)
+        has_halted = any(SPARE in line and "directory stopped here" in line for line in lines)
         return has_halted or (failures and not any("is fenced" in line for line in failures))
 
     wait_for("the spare node no longer follows the first recovery", has_left_its_history)
