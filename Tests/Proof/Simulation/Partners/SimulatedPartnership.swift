@@ -1,3 +1,4 @@
+import Cluster
 import KeyModel
 import KeyReplication
 import Raft
@@ -43,6 +44,8 @@ final class SimulatedPartnership {
     var pullingUntil: [Int: UInt64] = [:]
     /// Whether all that the faults have left is settled. The pulls stop then, so that both sides can come to rest.
     private(set) var isAtRest = false
+    /// By side: the end of its log when the last proposal from the time of faults had arrived.
+    private var backlogEnds: [String: UInt64] = [:]
 
     /// Nil unless the plan has partners.
     init?(plan: SimulationPlan, keeping: Trace.Keeping) {
@@ -108,9 +111,20 @@ final class SimulatedPartnership {
         // What operators have proposed during the faults may still be committed for a while.
         let healingSince = max(owner.federation.healingSince, subscriber.federation.healingSince)
         let longestDelay: UInt64 = owner.federation.plan.faults.contains(.longDelays) ? 10_000_000_000 : 0
-        guard !isTroubled, now > healingSince + longestDelay + 3_000_000_000, unsettled == nil else { return }
+        guard !isTroubled, now > healingSince + longestDelay + 3_000_000_000 else { return }
+        guard [owner, subscriber].allSatisfy(hasAppliedBacklog), unsettled == nil else { return }
         record("the partners are at rest")
         isAtRest = true
+    }
+
+    /// A group that commits one entry per round trip can take half a minute for what it has already appended.
+    private func hasAppliedBacklog(_ side: Side) -> Bool {
+        guard let leader = side.federation.leader(of: side.group), let status = leader.published(of: side.group) else {
+            return false
+        }
+        let end = min(backlogEnds[side.name] ?? .max, leader.lastPosition(of: side.group).index.rawValue)
+        backlogEnds[side.name] = end
+        return status.applied.rawValue >= end
     }
 
     private func cutLink() {

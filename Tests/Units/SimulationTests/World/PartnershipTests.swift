@@ -58,6 +58,11 @@ struct PartnershipTests {
         #expect(result.violation == nil, "\(result.failure(commit: nil).joined(separator: "\n"))")
     }
 
+    @Test func `the owner removes approvers that were still in the backlog of its log`() {
+        let result = SeedRun.result(of: SimulationPlan(seed: 332_391_931_663))
+        #expect(result.violation == nil, "\(result.failure(commit: nil).joined(separator: "\n"))")
+    }
+
     @Test("About one seed in seven has partners") func share() {
         #expect((110...180).contains((1...1000).count { SimulationPlan(seed: $0).faults.contains(.partners) }))
     }
