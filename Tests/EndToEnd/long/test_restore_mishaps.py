@@ -491,8 +491,10 @@ def test_a_redo_spares_the_cancelled_versions_of_a_key_that_was_scheduled_as_a_w
     audit = site.export("policy other-admin")
     site.lose_everything()
 
-    site.claviger(f"{site.release()} {audit} --redo --yes")
+    restored = site.claviger(f"{site.release()} {audit} --redo --yes")
 
+    # The files show no lost version, but one may be newer than they are.
+    assert "restart their caches" in restored.stderr
     for key in versions:
         site.expect_opens(f"last of {key}")
         site.expect_refused(key, "disabled")

@@ -77,6 +77,7 @@ struct LostChange: Encodable {
 
 extension AuditEvidence {
     /// A cache keeps its data keys through a restore, and nothing opens what it seals under a version that is lost.
+    /// The advice is always given, because a version can be newer than the last export.
     private static let cacheAdvice =
         "if applications cache data keys, restart their caches: they may still seal under a lost version"
 
@@ -188,7 +189,7 @@ extension AuditEvidence {
                 hasRecords
                 ? "the audit files show no lost write in the period that they cover"
                 : "the audit files contain NO information about lost writes"
-            return hasRecords ? "\(finding)\n\(limits)" : "\(finding)\n\(Self.cacheAdvice)\n\(limits)"
+            return "\(finding)\n\(Self.cacheAdvice)\n\(limits)"
         }
         let keysWithLostVersions = Set(changes.filter(\.makesVersion).map(\.key))
         let table = LostChange.fullTable(changes) { change in
@@ -205,8 +206,8 @@ extension AuditEvidence {
         let makesVersions = changes.contains(where: \.makesVersion)
         let versions =
             "a lost key version cannot be created again, and its ciphertexts cannot be decrypted. If another backup "
-            + "contains the version, `claviger restore --key` restores it\n\(Self.cacheAdvice)\n"
-        return "\(table)\n\(advice)\n\(makesVersions ? versions : "")\(limits)"
+            + "contains the version, `claviger restore --key` restores it\n"
+        return "\(table)\n\(advice)\n\(makesVersions ? versions : "")\(Self.cacheAdvice)\n\(limits)"
     }
 }
 
