@@ -67,17 +67,26 @@ extension Diagnosis {
         }
         for replica in node.replicas {
             guard let complaint = Self.complaint(about: replica) else { continue }
-            let rejoin =
-                "the store may have been rolled back, and may have wiped epoch keys again. If all groups have a "
-                + "majority, stop the node, remove 'store' from its data directory, start it, and run "
-                + "'claviger node rejoin \(node.name)'"
-            let isQuarantined = replica.stopped?.hasPrefix("this replica is quarantined") == true
-            let advice = isQuarantined ? rejoin : Self.readLog
+            let advice = Self.advice(about: replica, at: node.name)
             add(.warning, .node, node.name, complaint, advice: advice, placement: replica.placement)
         }
         let refusesSome = node.placements.contains { if case .refuses = $0.service { true } else { false } }
         guard findings.count == before, node.standing == .member else { return }
         add(.ok, .node, node.name, refusesSome ? "its replicas are running" : "serves", advice: "")
+    }
+
+    private static func advice(about replica: NodeFacts.Replica, at node: String) -> String {
+        guard let reason = replica.stopped else { return readLog }
+        let rejoin = "claviger node rejoin \(node)"
+        if reason.hasPrefix("this replica is quarantined") {
+            return
+                "the store may have been rolled back, and may have wiped epoch keys again. If all groups have a "
+                + "majority, stop the node, remove 'store' from its data directory, start it, and run '\(rejoin)'"
+        }
+        guard replica.placement.isEmpty, reason.hasSuffix("acknowledged writes are gone there") else { return readLog }
+        return
+            "the node learns of no more revocations. If the directory was recovered without it, keep its disk: stop "
+            + "the node, run '\(rejoin)' and '\(rejoin) --keep-stores', and start it"
     }
 
     private static func complaint(about replica: NodeFacts.Replica) -> String? {

@@ -32,7 +32,28 @@ package struct FederationSurvey: Sendable {
     package static func take(_ client: FailoverClient, patience: TimeAmount = .seconds(3)) async throws
         -> FederationSurvey
     {
-        let federation = try await client.describeFederation()
+        let survey = await take(try await client.describeFederation(), client, patience)
+        guard let node = survey.betterSource,
+            let federation = try? await client.describeFederation(node: node, timeout: patience)
+        else { return survey }
+        return await take(federation, client, patience)
+    }
+
+    /// A node with a working directory, if the one that described the federation is turned away or its directory has
+    /// stopped. By such a directory, healthy nodes would look fenced.
+    private var betterSource: String? {
+        guard let source = answer(of: federation.answeredBy)?.status else { return nil }
+        let hasStopped = source.groups.contains { $0.id == Self.directoryGroup && !$0.stopped.isEmpty }
+        guard hasStopped || source.health.standing == .turnedAway else { return nil }
+        return federation.nodes.map(\.name).first { node in
+            guard let status = answer(of: node)?.status, status.health.standing == .member else { return false }
+            return status.groups.contains { $0.id == Self.directoryGroup && $0.stopped.isEmpty && !$0.leader.isEmpty }
+        }
+    }
+
+    private static func take(
+        _ federation: Claviger_V1_DescribeFederationResponse, _ client: FailoverClient, _ patience: TimeAmount
+    ) async -> FederationSurvey {
         let answers = await withTaskGroup(of: (String, Result<Answer, ClientError>).self) { group in
             for node in federation.nodes where client.asksOthers || node.name == federation.answeredBy {
                 group.addTask {

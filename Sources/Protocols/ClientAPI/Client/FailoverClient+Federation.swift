@@ -5,11 +5,11 @@ import SwiftProtobuf
 extension FailoverClient {
     /// The federation as the nearest healthy node sees it.
     package func describeFederation(
-        timeout: TimeAmount? = nil
+        node: String? = nil, timeout: TimeAmount? = nil
     ) async throws(ClientError) -> Claviger_V1_DescribeFederationResponse {
         try await send(
-            FederationMethod.describe, Claviger_V1_DescribeFederationRequest(), route: .anywhere, mayHedge: true,
-            timeout: timeout)
+            FederationMethod.describe, Claviger_V1_DescribeFederationRequest(),
+            route: node.map { .node($0) } ?? .anywhere, mayHedge: true, timeout: timeout)
     }
 
     /// Changes the federation to `topology`, or with `dryRun` only says what would change. A caller that `repeats`
