@@ -194,13 +194,15 @@ def check_that_only_the_earlier_disk_is_refused(federation, earlier):
 
     launch(federation, NORTH)
 
-    def turned_away():
-        lines = federation.claviger("doctor", *at(federation, WEST)[:-1], check=False).text.splitlines()
+    def turned_away(asked):
+        lines = federation.claviger("doctor", *at(federation, asked)[:-1], check=False).text.splitlines()
+        if any("is fenced" in line for line in lines):
+            return None
         return [line.split()[2] for line in lines if "but is turned away" in line]
 
     for node in others:
         wait_for(f"{node} is refused", lambda node=node: "Refused by" in log_of(federation, node)[written[node] :])
-    wait_for("only the earlier disk counts as turned away", lambda: turned_away() == [NORTH])
+    wait_for("only the earlier disk is blamed", lambda: turned_away(WEST) == turned_away(NORTH) == [NORTH])
     assert [node for node, state in federation.states().items() if state == "running"] == others
 
     federation.kill(*others)
@@ -253,27 +255,102 @@ def test_an_empty_disk_that_met_an_earlier_federation_joins_and_fences_nobody(fo
     insist(four, "doctor")
 
 
+def recover_from_west(federation, *others):
+    """Lets eu-west learn of its fence, stops the other nodes, and returns the plan of the recovery from it."""
+    launch(federation, WEST)
+    await_fence(federation, WEST)
+    federation.kill(*others)
+    command = ["placement", "recover", "--directory", "--from-fenced", WEST, "--yes", *at(federation, WEST)]
+    return insist(federation, *command).stderr
+
+
 def test_a_node_that_saw_the_first_recovery_yields_to_the_second_and_fences_nobody(four):
     sealed = four.claviger("encrypt", KEY, stdin=b"kept").stdout
     give_up_west_and_central(four)
     # A plan reads the directory at a quorum, so the spare node knows of the fences afterwards.
     insist(four, "topology", "plan", "topology.yaml", *at(four, SPARE))
-    launch(four, WEST)
-    await_fence(four, WEST)
-    four.kill(NORTH, SPARE)
-    insist(four, "placement", "recover", "--directory", "--from-fenced", WEST, "--yes", *at(four, WEST))
+    recover_from_west(four, NORTH, SPARE)
     insist(four, "placement", "recover", "eu", "--yes")
 
     launch(four, SPARE)
 
-    def has_left_its_history():
-        """The replica halts, unless the new history is longer and its snapshot replaces the rows."""
-        lines = four.claviger("doctor", *at(four, SPARE)[:-1], check=False).text.splitlines()
-        failures = [line for line in lines if line.startswith("failure")]
-        has_halted = any(SPARE in line and "directory stopped here" in line for line in lines)
-        return has_halted or (failures and not any("is fenced" in line for line in failures))
-
-    wait_for("the spare node no longer follows the first recovery", has_left_its_history)
+    await_fence(four, SPARE)
     launch(four, NORTH)
     await_fence(four, NORTH)
     assert insist(four, "decrypt", *at(four, WEST), stdin=sealed).stdout == b"kept"
+
+
+def test_a_learner_that_led_the_abandoned_directory_is_fenced(four):
+    four.kill(WEST, CENTRAL, NORTH)
+    insist(four, "placement", "recover", "--directory", "--yes")
+    recover_from_west(four, SPARE)
+
+    launch(four, SPARE)
+
+    await_fence(four, SPARE)
+
+
+def test_a_disk_that_joined_the_abandoned_history_is_fenced_and_fences_nobody(federation, ciphertext, tmp_path):
+    give_up_west_and_central(federation)
+    shutil.move(data_of(federation, WEST), tmp_path / "first")
+    shutil.rmtree(data_of(federation, CENTRAL))
+    launch(federation, WEST, CENTRAL)
+    await_voters(federation, "eu")
+    lose(federation, WEST)
+    shutil.move(tmp_path / "first", data_of(federation, WEST))
+    assert "destroy such disks" in recover_from_west(federation, NORTH, CENTRAL)
+    insist(federation, "placement", "recover", "eu", "--yes")
+
+    launch(federation, CENTRAL)
+
+    await_fence(federation, CENTRAL)
+    assert insist(federation, "decrypt", *at(federation, WEST), stdin=ciphertext).stdout == KEY.encode()
+
+
+def test_a_learner_whose_directory_halts_comes_back_as_the_doctor_advises(four):
+    four.kill(NORTH)
+    for number in range(30):
+        insist(four, "ca", "revoke", "--uri", f"spiffe://claviger.local/operator/gone{number}", *at(four, SPARE))
+    four.kill(WEST, CENTRAL, SPARE)
+    launch(four, NORTH)
+    insist(four, "placement", "recover", "--directory", "--yes")
+    launch(four, SPARE)
+    advice = f"'claviger node rejoin {SPARE} --keep-stores', and start it"
+    wait_for("the halt is found", lambda: advice in " ".join(four.claviger("doctor", check=False).text.split()))
+
+    four.kill(SPARE)
+    insist(four, "node", "rejoin", SPARE)
+    insist(four, "node", "rejoin", SPARE, "--keep-stores")
+    launch(four, SPARE)
+
+    insist(four, "ca", "revoke", "--uri", "spiffe://claviger.local/operator/gone0", *at(four, SPARE))
+
+
+def test_a_placement_on_learners_alone_outlives_a_recovery_from_a_fenced_node(start_federation, tmp_path):
+    learners = ["us-4", "us-5", "us-6"]
+    nodes = "".join(
+        f"  - {{name: us-{n}, number: {n}, region: us, host: 127.0.0.1, "
+        f"peerPort: 740{n}, apiPort: 750{n}, metricsPort: 760{n}}}\n"
+        for n in (4, 5, 6)
+    )
+    text = (ROOT / "topology/three.yaml").read_text(encoding="utf-8")
+    text = text.replace("regions:\n", "regions:\n  us: {cloud: aws, jurisdictions: [US]}\n")
+    text = text.replace("\ndirectory:", f"{nodes}\ndirectory:")
+    text += "  us: {jurisdictions: [US], replicas: 3, survive: node}\n"
+    (tmp_path / "six.yaml").write_text(text, encoding="utf-8")
+    federation = start_federation(tmp_path / "six.yaml")
+    federation.allow(placement="us", tenant="acme", actions=["use", "manage"])
+    federation.kill(WEST, CENTRAL)
+    insist(federation, "placement", "recover", "--directory", "--yes")
+    insist(federation, "key", "create", "us/acme/late")
+    sealed = insist(federation, "encrypt", "us/acme/late", stdin=b"late").stdout
+    recover_from_west(federation, NORTH, *learners)
+    launch(federation, *learners)
+
+    for node in learners:
+        await_fence(federation, node)
+        insist(federation, "node", "rejoin", node, "--keep-stores")
+    insist(federation, "placement", "recover", "us", "--yes")
+
+    await_voters(federation, "us")
+    assert insist(federation, "decrypt", stdin=sealed).stdout == b"late"

@@ -124,6 +124,27 @@ struct PeerDiskRegistryTests {
         #expect(disks.judge(formerNode: reinstated) == nil)
     }
 
+    @Test("A disk of a history that was given up is fenced, whatever its incarnation", arguments: 1...3, [2, 9])
+    func earlierLineage(incarnation: Int, disk: UInt8) throws {
+        var knowledge = PeerDiskRegistry.Directory { [directory] _ in directory.entry.withLock { $0 } }
+        knowledge.lineage = { (10, 11) }
+        disks.consult(knowledge)
+        directory.name(2, disk: 2)
+        let refusal = try #require(disks.judge(Self.hello(UInt16(incarnation), disk: disk, lineage: 10)).refusal)
+        #expect(refusal.cause == .abandoned && refusal.isFence && DiskRefusal(refusal.text) == refusal)
+        #expect(disks.judge(Self.hello(2, disk: 2)) == (nil, true))
+    }
+
+    @Test("What one empty disk saw of another does not fence the node from which the federation goes on")
+    func sightingWithoutLineage() {
+        #expect(disks.judge(Self.hello(2, disk: 2)) == (nil, true))
+        consult(lineage: 10)
+        var reinstated = Self.hello(1, disk: 1, lineage: 10)
+        #expect(disks.judge(reinstated).refusal?.isFence == true)
+        reinstated.lineage = DirectoryLineage(first: 10, present: 11)
+        #expect(disks.judge(reinstated).refusal == nil)
+    }
+
     @Test("A node that starts knows its lineage before its directory does")
     func storedLineage() throws {
         #expect(disks.takeUnstoredLineage() == nil)

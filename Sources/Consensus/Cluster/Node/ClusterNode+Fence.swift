@@ -52,7 +52,7 @@ extension ClusterNode {
         }
         if failure == nil {
             failure = await write(at: GroupID(1)) { store throws(StorageError) in
-                try store.setFact(nil, for: FenceFacts.key(replica))
+                try FenceFacts.lift(from: replica, in: store)
             }
         }
         if let failure { throw .storage("\(failure)") }

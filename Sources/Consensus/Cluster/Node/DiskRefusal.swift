@@ -11,6 +11,8 @@ package struct DiskRefusal: Hashable, Sendable {
         case doubtful
         /// The disk is from before the federation was set up anew and restored.
         case superseded
+        /// The disk has a directory that a recovery from a fenced node has given up.
+        case abandoned
         /// The two nodes belong to different setups of the federation, and neither knows which one is in use.
         case otherSetup
         /// The node with this number has left the federation.
@@ -51,6 +53,7 @@ package struct DiskRefusal: Hashable, Sendable {
                 "replaced-disk: \(node) came with another disk before the directory here knows its seat"
             case .otherSetup: "replaced-disk: \(node) and its peer have disks from different setups of the federation"
             case .superseded: "fenced: \(node) has a disk from before the federation was restored"
+            case .abandoned: "fenced: \(node) has a disk from before the recovery from a fenced node"
             case .removed(let number): "fenced: \(node) was removed from the federation as number \(number)"
             }
         return offer.map { "\(reason)\(isConfirmed ? " confirmed" : "") seat=\($0.text)" } ?? reason
@@ -73,7 +76,7 @@ package struct DiskRefusal: Hashable, Sendable {
             read = [DiskRefusal(.fenced(incarnation: incarnation, newest: newest), of: String(words[4]), offer: offer)]
         } else {
             let removal = words.last.flatMap { UInt16($0) }.map { [Cause.removed(number: $0)] } ?? []
-            read = ([Cause.replaced, .doubtful, .otherSetup, .superseded] + removal).map {
+            read = ([Cause.replaced, .doubtful, .otherSetup, .superseded, .abandoned] + removal).map {
                 DiskRefusal($0, of: String(words[1]), offer: offer)
             }
         }

@@ -11,7 +11,12 @@ struct DiskSighting {
     var fact: [UInt8] { store + (lineage?.fact ?? []) }
 
     /// A node with an empty disk may have met a disk of another history, which says nothing about this one.
-    func counts(in other: DirectoryLineage?) -> Bool { lineage == nil || other == nil || lineage == other }
+    func counts(in other: DirectoryLineage?) -> Bool {
+        guard let other else { return true }
+        // Two empty disks may have met in the history that a recovery from a fenced node has given up.
+        guard let lineage else { return other.present == other.first }
+        return lineage == other
+    }
 }
 
 extension DiskSighting {

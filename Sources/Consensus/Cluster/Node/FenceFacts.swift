@@ -26,6 +26,11 @@ package enum FenceFacts {
         return try store.fact(for: key(group)).map { String(decoding: $0, as: UTF8.self) }
     }
 
+    /// Lets the incarnation take part again. Replicas that must not run have to be set aside before.
+    package static func lift(from replica: ReplicaID, in store: any NodeStore) throws(StorageError) {
+        try store.setFact(nil, for: key(replica))
+    }
+
     /// Keeps the store's replica of a group fenced, whatever becomes of the incarnation.
     package static func setAside(_ group: GroupID, in store: any NodeStore) throws(StorageError) {
         try store.setFact(

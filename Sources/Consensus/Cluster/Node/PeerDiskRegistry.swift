@@ -119,11 +119,12 @@ package final class PeerDiskRegistry: Sendable {
         let isPresent = entry?.offer == RejoinOffer(incarnation: incarnation, store: hello.store)
         if !isPresent, directory.isSuperseded(hello.store) { return (DiskRefusal(.superseded, of: hello.node), false) }
         if isStranger(hello, entry: entry) { return (DiskRefusal(.otherSetup, of: hello.node), false) }
+        let offer = entry.flatMap { !$0.isTaken && $0.offer.incarnation > incarnation ? $0.offer : nil }
+        if isOfEarlierLineage(hello) { return (DiskRefusal(.abandoned, of: hello.node, offer: offer), false) }
         return state.withLock { state in
             let sightings = state.sightings.filter { $0.key.node == node && $0.value.counts(in: history) }
             let known = sightings[hello.replica]?.store
             let given = entry?.offer.incarnation
-            let offer = entry.flatMap { !$0.isTaken && $0.offer.incarnation > incarnation ? $0.offer : nil }
             let newest = max(sightings.keys.map(\.incarnation).max() ?? 0, given ?? 0)
             if incarnation < newest {
                 // A fence stops a node for good. Another disk than the one that was fenced is an empty one, or belongs
@@ -160,6 +161,11 @@ package final class PeerDiskRegistry: Sendable {
     /// The directory here lags or was given up then, so its fences and removals do not apply to the peer.
     private func isOfLaterLineage(_ hello: PeerHello) -> Bool {
         lineage.map { hello.lineage?.succeeds($0) == true } ?? false
+    }
+
+    /// The abandoned history may have given the peer any incarnation, and a vote with which it would take the lead.
+    private func isOfEarlierLineage(_ hello: PeerHello) -> Bool {
+        hello.lineage.map { lineage?.succeeds($0) == true } ?? false
     }
 
     /// An incarnation that the directory here does not know yet. It may lead the directory's group and be the only one

@@ -16,6 +16,12 @@ package struct HistoryStart: Sendable {
         self.lastIndex = lastIndex
         self.command = command
     }
+
+    /// A fenced node does not know the terms of the history that it gives up, and equal terms would make different logs
+    /// look alike. The gap depends on its number, so that two fenced nodes differ as well.
+    package mutating func skipTerms(unknownTo fenced: ReplicaID) {
+        term = Term(term.rawValue + 1_000_000 * UInt64(fenced.node))
+    }
 }
 
 extension ShardGroup {

@@ -6,6 +6,12 @@ extension DirectoryState {
         node(ReplicaID(replica).node).map { $0.replica > replica } ?? false
     }
 
+    /// The nodes that a recovery from this fenced node gives up: all others with a disk. Its learners are among them,
+    /// because it cannot know which of those vote in the history that it abandons.
+    package func nodes(givenUpBy fenced: UInt16) -> [DirectoryNode] {
+        nodes.filter { $0.number != fenced && !$0.isRemoved && !$0.storeID.isEmpty }
+    }
+
     /// The disks that may have a group's keys although the rows of the replica that recovers it do not know them.
     /// Nothing waits for a non-voter, so it can miss whole moves. In doubt a disk is named, since an operator can
     /// attest it.

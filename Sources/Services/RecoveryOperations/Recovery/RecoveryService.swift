@@ -13,9 +13,6 @@ package import ServiceCore
 package final class RecoveryService: Sendable {
     /// The least time without a quorum. An election takes less.
     private static let patience = Duration.seconds(5)
-    /// A fenced node does not know the terms of the history that it gives up, and equal terms would hide from a learner
-    /// that its log differs. It skips this many times its number, so that two fenced nodes differ as well.
-    private static let fencedTermGap: UInt64 = 1_000_000
 
     private let federation: FederationService
     private let started = ContinuousClock.now
@@ -34,6 +31,7 @@ package final class RecoveryService: Sendable {
         try await core.serve(.recoverPlacement, in: context) { call in
             try checkFence(request)
             let runtime = try authorized(request, call: &call)
+            if !request.fencedNode.isEmpty { try checkNoLaterHistoryRuns() }
             let group = runtime?.group ?? GroupID.directory
             let survey = try await survey(group, named: runtime.map { "placement \($0.name)" } ?? "the directory")
             try await check(request, at: runtime)
@@ -84,7 +82,7 @@ package final class RecoveryService: Sendable {
 
     // MARK: Checks
 
-    /// A fenced node goes on only where it is named, and no node that has fenced it runs.
+    /// A fenced node goes on only where it is named.
     private func checkFence(_ request: RecoveryRequest) throws(KMSError) {
         guard request.fencedNode.isEmpty || request.fencedNode == core.node else {
             throw KMSError(.stale, "this is node \(core.node), not \(request.fencedNode)")
@@ -98,13 +96,17 @@ package final class RecoveryService: Sendable {
         guard !request.fencedNode.isEmpty, request.placement.isEmpty else {
             throw KMSError(.stale, "node \(core.node) serves nothing (\(fence))")
         }
+    }
+
+    private func checkNoLaterHistoryRuns() throws(KMSError) {
         guard .now - started >= Self.patience else {
             throw KMSError(reason: .recoveryTooEarly, "node \(core.node) was starting a moment ago: retry in 5 s")
         }
         if let last = core.cluster.diskAcceptance.lastFence, .now - last.at < Self.patience {
             throw KMSError(
                 reason: .laterHistoryExists(thanAt: core.node),
-                "node \(last.peer) is running and has the later history: continue from that node")
+                "node \(last.peer) is running and has the later history: continue from that node. If it has only "
+                    + "just stopped, retry in 5 s")
         }
     }
 
@@ -199,6 +201,10 @@ package final class RecoveryService: Sendable {
             "node \(node) does not answer and is not fenced; if it went on with the lost majority, its replica halts "
                 + "when it returns, and it has to rejoin"
         }
+        if core.cluster.fence != nil {
+            plan.warnings.append(
+                "no receipt will wait for a disk that joined after node \(core.node) was fenced: destroy such disks")
+        }
         plan.noteOtherPlacements(in: federation.directory, without: survey.lost.map(\.replica.rawValue))
         guard let runtime else {
             plan.revoked = federation.directory.cluster?.revocations.map(\.subject) ?? []
@@ -247,7 +253,7 @@ package final class RecoveryService: Sendable {
             claim.revocations = revocations(of: request)
             if !request.fencedNode.isEmpty {
                 claim.reinstated = federation.controller.ownEntry
-                start.term = Term(start.term.rawValue + Self.fencedTermGap * UInt64(core.cluster.replica.node))
+                start.skipTerms(unknownTo: core.cluster.replica)
             }
             start.command = DirectoryCommandCodec.encode(DirectoryCommand(.claimGroup(claim), header: header(context)))
         }

@@ -65,6 +65,10 @@ struct SurvivorSurvey {
                 silentLearners.append(node)
             }
         }
+        if cluster.fence != nil {
+            lost = state.nodes(givenUpBy: cluster.replica.node).map { ($0.name, ReplicaID($0.replica)) }
+            silentLearners = []
+        }
         hasMajority = [members.voters, members.votersOutgoing].allSatisfy { voters in
             voters.isEmpty || voters.count(where: working.contains) > voters.count / 2
         }
