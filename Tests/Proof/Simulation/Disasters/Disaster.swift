@@ -40,6 +40,8 @@ struct Disaster {
     var toRecover: [GroupID] = []
     var toRestore: [GroupID] = []
     var jobs: [Job] = []
+    /// Nil unless the survivors are to be lost too.
+    var fencedRecovery: FencedRecovery?
     /// By group: how often operators may still abandon an attempt, or take over one that runs.
     var interferences: [GroupID: Int] = [:]
     /// By group, the oldest first.

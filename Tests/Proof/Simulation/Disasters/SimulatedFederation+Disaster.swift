@@ -15,6 +15,7 @@ extension SimulatedFederation {
         if let group = disaster.toRecover.first(where: { !worksAgain($0) }) {
             return "group \(group.rawValue) is not recovered"
         }
+        if let pending = disaster.fencedRecovery?.pending { return pending }
         if let loss = disaster.losses.first { return "\(loss.node.name) has no new disk" }
         let closed = (disaster.toRecover + disaster.toRestore).first {
             checker.groups[$0]?.mayLoseItsRows == true && $0 != SimulationPlan.directory
@@ -25,19 +26,23 @@ extension SimulatedFederation {
     func prepareDisaster() {
         disaster.dueAt = now + milliseconds(1000..<4000)
         makeBackups()
+        if plan.isDirectoryOnly { writeToEveryDirectory() }
+        if plan.faults.contains(.earlierDisks) { beginEarlierDisks() }
         if plan.faults.isSuperset(of: [.restores, .turnover]) { restoreKeysNowAndThen() }
     }
 
     func manageDisaster() {
+        if plan.isDirectoryOnly { storeLineages() }
         switch disaster.stage {
         case .ahead: if now >= disaster.dueAt { strike() }
         case .struck:
             for node in nodes where node.condition == .running { judgeConnections(of: node) }
+            if let recovery = disaster.fencedRecovery { advance(recovery) }
             for place in disaster.losses.indices.reversed() { manageLoss(place) }
             for job in disaster.jobs where job.busyUntil <= now { work(on: job) }
             let placements = (disaster.toRecover + disaster.toRestore).filter { $0 != SimulationPlan.directory }
             let areOpen = placements.allSatisfy { checker.groups[$0]?.mayLoseItsRows == false }
-            if disaster.losses.isEmpty, areOpen { disaster.stage = .over }
+            if disaster.losses.isEmpty, areOpen, disaster.fencedRecovery?.pending == nil { disaster.stage = .over }
         case .over: break
         }
     }
@@ -74,23 +79,32 @@ extension SimulatedFederation {
                 disaster.jobs.append(Disaster.Job(group: work.group, principal: "spiffe://simulation/operator/\(name)"))
             }
         }
+        if plan.faults.contains(.fencedRecoveries) {
+            disaster.fencedRecovery = FencedRecovery(from: node(lost[random.draw(below: lost.count)]))
+        }
         let returnsAt = now + milliseconds(100..<6000)
         for number in lost { lose(node(number), among: lost, returningAt: returnsAt) }
     }
 
     /// The first placement is the one whose keys are destroyed and turned over.
     private func chooseLostNodes() -> [Int] {
-        var holders = plan.placements[random.draw(below: 2) * random.draw(below: plan.placements.count)].holders
+        if plan.isDirectoryOnly { return chooseMajority(of: target.voters) }
+        let holders = plan.placements[random.draw(below: 2) * random.draw(below: plan.placements.count)].holders
         let losesAll =
             plan.faults.contains(.restores) && (!plan.faults.contains(.recoveries) || random.draw(below: 2) == 0)
         // One node at least has to keep the directory.
         if losesAll, holders.count < nodes.count { return holders }
-        let count = holders.count / 2 + 1 + random.draw(below: holders.count / 2)
-        return (0..<count).map { _ in holders.remove(at: random.draw(below: holders.count)) }.sorted()
+        return chooseMajority(of: holders)
+    }
+
+    /// One of the voters at least is left.
+    private func chooseMajority(of voters: [Int]) -> [Int] {
+        choose(voters.count / 2 + 1 + random.draw(below: voters.count / 2), of: voters).sorted()
     }
 
     /// Whether every survivor has the feature level of claims and the epoch keys in use, and every placement a backup.
     private func isSurvivable(_ lost: [Int]) -> Bool {
+        if plan.isDirectoryOnly { return nodes.allSatisfy { $0.peerDisks.lineage != nil } }
         let survivors = nodes.filter { !lost.contains($0.number) }
         guard survivors.allSatisfy({ $0.directory.state.groups.count == plan.placements.count }) else { return false }
         guard survivors.allSatisfy(knowsNonVoters(at:)) else { return false }
@@ -106,12 +120,18 @@ extension SimulatedFederation {
         }
     }
 
-    private func lose(_ node: SimulatedNode, among lost: [Int], returningAt time: UInt64) {
+    /// Switches the node off, and parts it from all nodes that are not among `lost`.
+    func giveUp(_ node: SimulatedNode, among lost: [Int]) {
         node.isGivenUp = true
         node.isSwitchedOff = true
         crash(node, drawCrashMode(), isSeen: random.draw(below: 2) == 0, restartAfter: 0)
         for other in nodes where !lost.contains(other.number) { network.setSevered(node.number, other.number, true) }
-        guard plan.faults.contains(.returningDisks), random.draw(below: 8) > 0 else {
+    }
+
+    func lose(_ node: SimulatedNode, among lost: [Int], returningAt time: UInt64) {
+        giveUp(node, among: lost)
+        let isNeeded = disaster.fencedRecovery?.source === node
+        guard plan.faults.contains(.returningDisks), isNeeded || random.draw(below: 8) > 0 else {
             return disaster.losses.append(Disaster.Loss(node: node, returnsAt: nil, meetsAt: nil))
         }
         let returnsAt = time + milliseconds(0..<500)
@@ -132,13 +152,20 @@ extension SimulatedFederation {
             restart(node)
         }
         if let time = loss.meetsAt, now >= time { greetSurvivors(from: node) }
+        guard disaster.fencedRecovery?.source !== node else { return }
         guard disaster.toRecover.allSatisfy(worksAgain), let entry = target.directory.node(UInt16(node.number)) else {
             return
         }
-        guard entry.incarnation > node.incarnation else { return giveNextIncarnation(to: node) }
-        let isOutOfTheWay = loss.meetsAt == nil || node.hasStoredFence
+        guard entry.replaces(node) else { return giveNextIncarnation(to: node) }
+        // A disk that never got the abandoned directory is only turned away.
+        let isEmpty = entry.incarnation == node.incarnation && node.peerDisks.lineage == nil
+        let isOutOfTheWay = loss.meetsAt == nil || node.hasStoredFence || isEmpty
         guard isOutOfTheWay, random.draw(below: 4) == 0 else { return }
         disaster.losses.remove(at: place)
+        if entry.incarnation == node.incarnation {
+            events.note(.incarnationReused)
+            checker.forgetDisk(of: node.replica)
+        }
         replaceDisk(of: node, as: entry)
     }
 
@@ -154,16 +181,20 @@ extension SimulatedFederation {
             for: .recovery { _ in })
     }
 
+    /// From now on the node is a survivor like the others.
+    func takeBack(_ node: SimulatedNode) {
+        node.isGivenUp = false
+        node.isSwitchedOff = false
+        for other in nodes { network.setSevered(node.number, other.number, other.isGivenUp) }
+    }
+
     private func replaceDisk(of node: SimulatedNode, as entry: DirectoryNode) {
         node.isSwitchedOff = true
         crash(node, isSeen: true, restartAfter: 0)
         putDisk(into: node)
         node.incarnation = entry.incarnation
         node.storeID = entry.storeID
-        node.isGivenUp = false
-        node.isSwitchedOff = false
-        // From now on it is a survivor like the others.
-        for other in nodes { network.setSevered(node.number, other.number, other.isGivenUp) }
+        takeBack(node)
         record(.management, node, "gets a new disk as \(node.replica.label)")
         events.note(.lostNodeReplaced)
         restart(node)

@@ -21,8 +21,11 @@ extension SimulatedFederation {
     func greetSurvivors(from node: SimulatedNode) {
         guard node.condition == .running, !node.isFenced else { return }
         for survivor in trusted {
-            guard let entry = survivor.directory.state.node(UInt16(node.number)), entry.incarnation > node.incarnation
-            else { continue }
+            if plan.isDirectoryOnly {
+                checkIsNotFenced(survivor, by: node)
+                checkIsFenced(node, by: survivor)
+            }
+            guard survivor.directory.state.node(UInt16(node.number))?.replaces(node) == true else { continue }
             judgeConnections(of: survivor)
             network.setSevered(node.number, survivor.number, false)
             _ = accepts(survivor, present(node))
@@ -51,11 +54,30 @@ extension SimulatedFederation {
             return enterFence(node, because: DiskRefusal(cause, of: node.name).text)
         }
         for peer in node.judged.map(\.replica) where state.node(peer.node)?.incarnation ?? 0 > peer.incarnation {
-            node.judged.removeAll { $0.replica == peer }
-            let machine = self.node(SimulatedNode.number(of: peer))
-            node.gate.disconnected(PeerIdentity(name: machine.name, region: machine.region, replica: peer))
-            node.inbox.append(.peerDown(peer, died: false))
+            disconnect(peer, from: node)
         }
+    }
+
+    func disconnect(_ peer: ReplicaID, from node: SimulatedNode) {
+        node.judged.removeAll { $0.replica == peer }
+        let machine = self.node(SimulatedNode.number(of: peer))
+        node.gate.disconnected(PeerIdentity(name: machine.name, region: machine.region, replica: peer))
+        node.inbox.append(.peerDown(peer, died: false))
+    }
+
+    /// Each node keeps its directory's lineage on the disk, as `ClusterNode.storeLineage` does.
+    func storeLineages() {
+        for node in nodes where node.condition == .running {
+            guard let value = node.peerDisks.takeUnstoredLineage() else { continue }
+            turn(node, [.fact(key: PeerDiskRegistry.lineageKey, value: value)])
+        }
+    }
+
+    /// I85: a disk that was given up fences no node in service that knows its own lineage.
+    func checkIsNotFenced(_ node: SimulatedNode, by outdated: SimulatedNode) {
+        let hello = node.hello
+        guard hello.lineage != nil, let refusal = outdated.peerDisks.judge(hello).refusal else { return }
+        checker.require(!refusal.isFence, "I85", "an old disk of \(outdated.name) tells \(node.name): \(refusal.text)")
     }
 
     private func enterFence(_ node: SimulatedNode, because reason: String) {
@@ -67,5 +89,12 @@ extension SimulatedFederation {
         turn(node, [.fence(reason)])
         // Operators restart what does not serve.
         if random.draw(below: 3) == 0 { crash(node, drawCrashMode(), isSeen: true, restartAfter: 50_000_000) }
+    }
+}
+
+extension DirectoryNode {
+    /// Whether this entry is for the node's next disk. A recovery from a fenced node can give an incarnation again.
+    func replaces(_ node: SimulatedNode) -> Bool {
+        incarnation > node.incarnation || incarnation == node.incarnation && storeID != node.storeID
     }
 }

@@ -7,7 +7,7 @@ import Raft
 /// between any two steps, and two operators know nothing of each other.
 extension SimulatedFederation {
     /// The least time without a quorum before a recovery.
-    private static let patienceOfRecovery: UInt64 = 5_000_000_000
+    static let patienceOfRecovery: UInt64 = 5_000_000_000
 
     /// Starts the operator's next command about the group, at any node.
     func work(on job: Disaster.Job) {

@@ -104,9 +104,7 @@ final class GroupHistory {
 
     /// Abandons all that follows `shared`, which the founder has applied. `others` keep the history that they have.
     func begin(_ start: Start, sharing shared: LogPosition, without others: [ReplicaID]) {
-        let old = copy()
-        abandoned.append(old)
-        for replica in others where strays[replica] == nil { strays[replica] = old }
+        leaveCopy(to: others)
         number += 1
         self.start = start
         let last = shared.index
@@ -129,21 +127,34 @@ final class GroupHistory {
         wraps.checked.index = last
     }
 
-    private func copy() -> GroupHistory {
+    /// Abandons this history for the earlier one that the replica has. `others` keep the history that they have.
+    func goBack(toThatOf replica: ReplicaID, without others: [ReplicaID]) {
+        guard let earlier = strays.removeValue(forKey: replica) else { return }
+        leaveCopy(to: others)
+        take(earlier)
+        number = abandoned.count
+    }
+
+    private func leaveCopy(to replicas: [ReplicaID]) {
         let copy = GroupHistory(membership: membership.value)
-        copy.number = number
-        copy.start = start
-        copy.services = services
-        copy.applied = applied
-        copy.outcomes = outcomes
-        copy.digests = digests
-        copy.memberships = memberships
-        copy.steps = steps
-        copy.lastApplied = lastApplied
-        copy.acknowledged = acknowledged
-        copy.requests = requests
-        copy.keys = keys
-        return copy
+        copy.take(self)
+        abandoned.append(copy)
+        for replica in replicas where strays[replica] == nil { strays[replica] = copy }
+    }
+
+    private func take(_ other: GroupHistory) {
+        number = other.number
+        start = other.start
+        services = other.services
+        applied = other.applied
+        outcomes = other.outcomes
+        digests = other.digests
+        memberships = other.memberships
+        steps = other.steps
+        lastApplied = other.lastApplied
+        acknowledged = other.acknowledged
+        requests = other.requests
+        keys = other.keys
     }
 
     /// By payload: the entry that carried a command out. A refusal as `stale` has no effect.

@@ -29,6 +29,8 @@ extension SimulatedFederation {
     {
         guard let kept = checker.groups[group], let applied = node.published(of: group)?.applied else { return }
         record(.local, node, about: group, "begins a history in term \(first.term.rawValue)")
+        let others = nodes.filter { $0 !== node && ($0.isGivenUp || $0.lastPosition(of: group) != .zero) }
+        if node.isFenced { kept.goBack(toThatOf: node.replica, without: others.map(\.replica)) }
         if let rival = kept.start?.founder, rival != node.replica {
             checker.fail("I37", "group \(group.rawValue): \(node.name) begins a history beside that of \(rival.label)")
         }
@@ -41,7 +43,6 @@ extension SimulatedFederation {
         let isRestore = first.index == LogIndex(1)
         events.note(
             group == SimulationPlan.directory ? .directoryRecovered : isRestore ? .groupFounded : .placementRecovered)
-        let others = nodes.filter { $0 !== node && ($0.isGivenUp || $0.lastPosition(of: group) != .zero) }
         kept.begin(
             GroupHistory.Start(founder: node.replica, position: first),
             sharing: LogPosition(term: (try? log.term(at: applied)) ?? .zero, index: applied),
@@ -147,6 +148,15 @@ extension SimulatedFederation {
 }
 
 extension InvariantChecker {
+    /// Another lineage of the directory gives the replica's id to an empty disk.
+    func forgetDisk(of replica: ReplicaID) {
+        stores[replica] = nil
+        let known = groups[SimulationPlan.directory]
+        known?.strays[replica] = nil
+        known?.durableEnd[replica] = nil
+        known?.durableTerm[replica] = nil
+    }
+
     /// Whether this write makes a founder the only member, which is the one change that needs no overlapping quorums.
     func goesOnAlone(_ apply: GroupApply, on replica: ReplicaID) -> Bool {
         let alone = Membership(voters: [replica])

@@ -69,6 +69,17 @@ package struct Faults: OptionSet, Hashable, Sendable {
     package static let returningDisks = Faults(rawValue: 1 << 34)
     /// A second operator recovers and restores the same placements at the same time.
     package static let rivalOperators = Faults(rawValue: 1 << 35)
+    /// The survivors of the directory's recovery are lost too, and operators continue from a fenced node.
+    package static let fencedRecoveries = Faults(rawValue: 1 << 39)
+    /// The federation was set up anew, and disks of the earlier one connect to its nodes.
+    package static let earlierDisks = Faults(rawValue: 1 << 40)
+    /// What gives the directory several lineages. No seed draws these, because they leave a run no placement.
+    package static let lineages: Faults = [.fencedRecoveries, .earlierDisks]
+    /// The faults that stay on beside `lineages`.
+    package static let withLineages: Faults = [
+        .loss, .duplication, .reordering, .oneWayCuts, .partitions, .pauses, .crashes, .writeCrashes, .powerLoss,
+        .clockRates, .shortLogs,
+    ]
     /// Writes carry their audit records, and every replica writes the rows of those.
     package static let auditRecords = Faults(rawValue: 1 << 36)
     /// Approvers come and go, and decide on the minimum audit retention and on prunes inside it.
@@ -128,6 +139,7 @@ package struct Faults: OptionSet, Hashable, Sendable {
         (.objects, "objects"), (.partners, "partners"), (.leases, "leases"), (.schedules, "schedules"),
         (.nonVoters, "non-voters"), (.caches, "caches"),
         (.backgroundWork, "background-work"), (.floods, "floods"),
+        (.fencedRecoveries, "fenced-recoveries"), (.earlierDisks, "earlier-disks"),
     ]
 
     var elements: [Faults] { Self.names.map(\.fault).filter(contains) }

@@ -187,7 +187,9 @@ extension SimulatedFederation {
     }
 
     func present(_ node: SimulatedNode) -> SimulatedProcess {
-        if let known = node.present, known.process == node.process { return known }
+        if let known = node.present, known.process == node.process {
+            if !plan.isDirectoryOnly || known.hello.lineage == node.peerDisks.lineage { return known }
+        }
         let new = SimulatedProcess(node)
         node.present = new
         return new
@@ -291,6 +293,8 @@ extension SimulatedFederation {
         let (refusal, isNew) = node.peerDisks.judge(peer.hello)
         if let refusal {
             if refusal.isFence, plan.hasDisaster { tell(peer, of: refusal, by: node) }
+            // Among several lineages the judge may be the outdated one, and the peer connects again.
+            if plan.isDirectoryOnly { return false }
             if self.node(peer.number).process == peer.process, refusal.isForOtherDisk {
                 if !self.node(peer.number).isTurnedAway { events.note(.wipedTurnedAway) }
                 self.node(peer.number).isTurnedAway = true
@@ -306,9 +310,7 @@ extension SimulatedFederation {
         node.judged.removeAll { $0.replica == replica }
         node.judged.append((replica, peer.process, true, false))
         node.gate.connected(peer.identity)
-        if isNew, let fact = node.peerDisks.fact(of: replica) {
-            node.inbox.append(.fact(key: PeerDiskRegistry.key(replica), value: fact))
-        }
+        if isNew { node.storeSighting(of: replica) }
         node.inbox.append(.peerUp(replica))
         return true
     }

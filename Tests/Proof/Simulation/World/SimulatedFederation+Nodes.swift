@@ -56,6 +56,9 @@ extension SimulatedFederation {
         knowledge.lineage = { [directory = node.directory] in
             directory.state.cluster.map { ($0.firstLineage, $0.lineage) }
         }
+        knowledge.isSuperseded = { [directory = node.directory] in
+            directory.state.cluster?.lostStores.contains($0) ?? false
+        }
         node.peerDisks.consult(knowledge)
         let core = ShardCore(configuration: configuration(of: node), store: disk, outbox: node.outbox) { _ in
             disk.die()

@@ -71,8 +71,8 @@ struct SimulatedManager {
 
     // MARK: Commands
 
-    static func header() -> CommandHeader {
-        CommandHeader(proposedAt: 1, principal: "spiffe://simulation/operator/admin")
+    static func header(at date: Int64 = 1) -> CommandHeader {
+        CommandHeader(proposedAt: date, principal: "spiffe://simulation/operator/admin")
     }
 
     static func bootstrap(_ nodes: [SimulatedNode], _ plan: SimulationPlan) -> [UInt8] {
@@ -81,7 +81,7 @@ struct SimulatedManager {
             DirectoryCommand(
                 .bootstrap(
                     cluster: SimulationPlan.cluster, regions: regions, nodes: nodes.map(directoryNode),
-                    operators: ["spiffe://simulation/operator/*"]), header: header()))
+                    operators: ["spiffe://simulation/operator/*"]), header: header(at: plan.setupDate)))
     }
 
     /// Where nodes follow the directory, it has to know the placements and their groups.

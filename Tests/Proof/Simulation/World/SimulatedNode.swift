@@ -193,6 +193,12 @@ final class SimulatedNode {
         { [answers] in answers.put(.proposal(operation, $0)) }
     }
 
+    /// Has the next turn write down with which disk the replica was seen.
+    func storeSighting(of replica: ReplicaID) {
+        guard let fact = peerDisks.fact(of: replica) else { return }
+        inbox.append(.fact(key: PeerDiskRegistry.key(replica), value: fact))
+    }
+
     func view(of group: GroupID) -> KeyView? { holder(of: group)?.view }
     func holder(of group: GroupID) -> SimulatedHolder? { holders.first { $0.group == group } }
     func place(of group: GroupID) -> Int? { replicas.indices.first { replicas[$0].group == group } }

@@ -94,7 +94,7 @@ package struct SimulationPlan: Hashable, Sendable {
         let share = 1 + random.draw(below: 8)
         let drawnLater: Faults = [
             .clouds, .reconfigurations, .lifecycle, .disasters, .auditRecords, .approvals, .resources,
-            .clusterRecords, .objects, .partners, .leases, .schedules, .largeGroups, .nonVoters, .caches,
+            .clusterRecords, .objects, .partners, .leases, .schedules, .largeGroups, .nonVoters, .caches, .lineages,
         ]
         for (fault, _) in Faults.names where fault.isDisjoint(with: drawnLater) && random.draw(below: 8) < share {
             drawn.insert(fault)
@@ -146,6 +146,12 @@ package struct SimulationPlan: Hashable, Sendable {
 
     var hasDisaster: Bool { !faults.isDisjoint(with: [.recoveries, .restores]) }
 
+    /// Whether the run is about lineages, which only the directory has.
+    var isDirectoryOnly: Bool { placements.isEmpty }
+
+    /// The date of the directory's first entry, which becomes its first lineage.
+    var setupDate: Int64 { faults.contains(.earlierDisks) ? 1000 : 1 }
+
     var hasClouds: Bool { faults.isSuperset(of: [.clouds, .replicaChanges]) }
 
     var hasNonVoters: Bool { faults.contains(.nonVoters) && isReconfigured }
@@ -159,6 +165,7 @@ package struct SimulationPlan: Hashable, Sendable {
     /// The plan with a placement that can be removed, and with groups that a directory accepts: numbered without gaps,
     /// of three replicas at least.
     var completed: SimulationPlan {
+        if !faults.isDisjoint(with: .lineages) { return completedForLineages }
         guard isReconfigured, var unused = placements.first else { return self }
         var plan = self
         if hasDisaster {
@@ -180,6 +187,20 @@ package struct SimulationPlan: Hashable, Sendable {
             (plan.placements[place].group, plan.placements[place].holders) = (GroupID(UInt64(place + 2)), holders)
         }
         if plan.hasClouds { plan.regions = plan.regionsInClouds }
+        return plan
+    }
+
+    private var completedForLineages: SimulationPlan {
+        var plan = self
+        // Fewer nodes have one voter, so no survivor could fence it.
+        plan.nodes = max(nodes, 3)
+        plan.placements = []
+        plan.clients = 0
+        plan.faults.formIntersection([.lineages, .withLineages])
+        plan.faults.formUnion([.recoveries, .returningDisks])
+        plan.pace = max(pace, 500_000_000)
+        // Two recoveries, one after the other, are to fall into the trouble.
+        plan.trouble += 20_000_000_000
         return plan
     }
 

@@ -148,6 +148,8 @@ package enum RareEvent: Int, Hashable, Sendable, CaseIterable {
     case refusalStoredAsSentence, refusalStoredAsCode
     case placementRecovered, directoryRecovered, groupFounded, crashInHistoryStart, claimRefused
     case diskReturned, nodeFenced, fenceRemembered, abandonedWriteAcknowledged, lostNodeReplaced
+    case recoveredFromFenced, crashUnderFence, promotedLearnerFenced, incarnationReused
+    case earlierDiskTurnedAway, earlierDiskFenced, earlierDiskMetEmptyDisk
     case backupRestored, restoreTakenOver, restoreAbandoned, abandonRefused, changesRedone, heldPlacementOpened
     case keysRestoredInPart, versionReturned
     case auditRowWritten, auditRowNotRepeated, auditGapNoted

@@ -1,0 +1,136 @@
+import Cluster
+import KeyModel
+import KeyReplication
+import Raft
+import Sovereignty
+import Wire
+
+/// How far operators have come with `placement recover --directory --from-fenced`.
+final class FencedRecovery {
+    enum Stage {
+        /// The first recovery has yet to fence the source, or its survivors still run.
+        case ahead
+        /// Only the source runs.
+        case recovering
+        /// The other nodes come back.
+        case recovered
+    }
+
+    /// The fenced node from which the directory continues.
+    let source: SimulatedNode
+    let job = Disaster.Job(group: SimulationPlan.directory, principal: "spiffe://simulation/operator/ann")
+    var stage = Stage.ahead
+
+    init(from source: SimulatedNode) { self.source = source }
+
+    /// What is still to be done, or nil.
+    var pending: String? { stage == .recovered ? nil : "the directory is not recovered from \(source.name)" }
+}
+
+/// Takes away the survivors of the directory's recovery, and continues from a node that they had fenced. All other
+/// nodes then return with their disks: of the first history, or of the abandoned recovery.
+extension SimulatedFederation {
+    /// Writes at every leader, so that any of the histories can have the longest log.
+    func writeToEveryDirectory() {
+        guard phase == .trouble || pendingDisaster != nil else { return }
+        schedule(at: now + milliseconds(50..<1500)) { self.writeToEveryDirectory() }
+        let group = SimulationPlan.directory
+        for node in nodes where node.condition == .running && node.published(of: group)?.isLeader == true {
+            let region = Region(name: "extra\(random.draw(below: 20))", cloud: "aws", jurisdictions: ["EU"])
+            submit(SimulatedManager.payload(.putRegion(region)), to: group, at: node, for: .recovery { _ in })
+        }
+    }
+
+    func advance(_ recovery: FencedRecovery) {
+        switch recovery.stage {
+        case .ahead:
+            introduceNextDisk(of: recovery.source)
+            if recovery.source.hasStoredFence, random.draw(below: 20) == 0 { loseSurvivors(recovery) }
+        case .recovering: if recovery.job.busyUntil <= now { continueFromSource(recovery) }
+        case .recovered: break
+        }
+    }
+
+    /// Operators may have run the node with an empty disk for a while, and its peers remember that incarnation.
+    private func introduceNextDisk(of source: SimulatedNode) {
+        guard let entry = target.directory.node(UInt16(source.number)), entry.replaces(source) else { return }
+        let hello = PeerHello(
+            cluster: SimulationPlan.cluster, replica: ReplicaID(entry.replica), store: entry.storeID, node: source.name,
+            region: source.region)
+        for node in trusted where node.peerDisks.judge(hello).isNew { node.storeSighting(of: hello.replica) }
+    }
+
+    private func loseSurvivors(_ recovery: FencedRecovery) {
+        record(.fault, nil, "DISASTER: only \(recovery.source.name) is left, and it is fenced")
+        recovery.stage = .recovering
+        recovery.job.busyUntil = now + Self.patienceOfRecovery
+        disaster.losses = []
+        for node in nodes where node !== recovery.source { giveUp(node, among: []) }
+    }
+
+    // MARK: The command
+
+    /// Operators repeat the command as long as the node is fenced.
+    private func continueFromSource(_ recovery: FencedRecovery) {
+        let node = recovery.source
+        let group = SimulationPlan.directory
+        guard node.condition == .running, let status = node.core?.status(of: group) else { return }
+        guard node.isFenced else { return bringOthersBack(recovery) }
+        let last = node.lastPosition(of: group)
+        var claim = GroupClaim(
+            group: group.rawValue, replica: node.replica.rawValue, lastTerm: last.term.rawValue,
+            highestTerm: status.term.rawValue)
+        let lost = node.directory.state.nodes(givenUpBy: node.replica.node)
+        claim.lost = lost.map { GroupClaim.LostReplica(replica: $0.replica, nextStore: newStoreID()) }
+        claim.reinstated = SimulatedManager.directoryNode(node)
+        var start = HistoryStart(
+            after: status.term, lastIndex: last.index, command: SimulatedManager.payload(.claimGroup(claim)))
+        start.skipTerms(unknownTo: node.replica)
+        record(.management, node, about: group, "go on alone, although fenced")
+        if plan.faults.contains(.writeCrashes), random.draw(below: 3) == 0 {
+            node.disk.keepsLastWrite = random.draw(below: 2) == 0
+            node.disk.writesLeft = random.draw(below: 14)
+        }
+        turn(node, [.forceSoleMember(group, start) { _ in }])
+        guard node.condition == .running else { return events.note(.crashUnderFence) }
+        liftFence(of: node)
+    }
+
+    private func liftFence(of node: SimulatedNode) {
+        guard (try? FenceFacts.lift(from: node.replica, in: node.disk)) != nil else {
+            events.note(.crashUnderFence)
+            return crash(node, drawCrashMode(), isSeen: true, restartAfter: 100_000_000)
+        }
+        node.isFenced = false
+        node.hasStoredFence = false
+        for peer in node.judged.map(\.replica) { disconnect(peer, from: node) }
+    }
+
+    // MARK: The other nodes
+
+    private func bringOthersBack(_ recovery: FencedRecovery) {
+        events.note(.recoveredFromFenced)
+        recovery.stage = .recovered
+        takeBack(recovery.source)
+        observeDirectory()
+        for node in nodes where node !== recovery.source {
+            checker.require(
+                target.directory.node(UInt16(node.number))?.storeID != node.storeID, "I87",
+                "the directory still names the disk of \(node.name), which has an abandoned history")
+            lose(node, among: [], returningAt: now + milliseconds(0..<3000))
+        }
+    }
+
+    /// I87: a node of the new lineage fences every disk that the recovery has given up, whatever its incarnation.
+    func checkIsFenced(_ returned: SimulatedNode, by node: SimulatedNode) {
+        guard let former = returned.hello.lineage, node.hello.lineage?.succeeds(former) == true else { return }
+        let refusal = node.peerDisks.judge(returned.hello).refusal
+        checker.require(
+            refusal?.isFence == true, "I87",
+            "\(node.name) tells the abandoned \(returned.replica.label): \(refusal?.text ?? "it may take part")")
+        let members = checker.groups[SimulationPlan.directory, on: returned.replica]?.membership.value
+        if members?.voters.contains(returned.replica) == true, !target.voters.contains(returned.number) {
+            events.note(.promotedLearnerFenced)
+        }
+    }
+}

@@ -1,0 +1,25 @@
+import Simulation
+import TestSupport
+import Testing
+
+@Suite("Simulated lineages of the directory")
+struct LineageTests {
+    /// What each fault must bring about.
+    static let kinds: [(faults: Faults, events: [RareEvent])] = [
+        (.fencedRecoveries, [.recoveredFromFenced, .crashUnderFence, .promotedLearnerFenced, .incarnationReused]),
+        (.earlierDisks, [.earlierDiskTurnedAway, .earlierDiskFenced, .earlierDiskMetEmptyDisk]),
+        (.lineages, [.recoveredFromFenced, .earlierDiskFenced]),
+    ]
+
+    @Test("Disks of another lineage stop no node in service, and all nodes end in one history", arguments: kinds)
+    func lineages(faults: Faults, events: [RareEvent]) {
+        var totals = SimulationTotals()
+        let always: UInt64 = cases(300, quick: 3)
+        for seed: UInt64 in 1...300 where seed <= always || events.contains(where: totals.events.missing.contains) {
+            let result = SeedRun.result(of: seed, faults: SimulationPlan(seed: seed).faults.union(faults))
+            #expect(result.violation == nil, "\(result.failure(commit: nil).joined(separator: "\n"))")
+            totals.add(result)
+        }
+        #expect(events.filter(totals.events.missing.contains) == [])
+    }
+}
