@@ -1,14 +1,17 @@
 """What tests of recoveries and restores do to a federation of topology/three.yaml."""
 
 import shutil
+from collections.abc import Callable
+from pathlib import Path
 from typing import Any
 
-from local_federation import Federation, Result, RunError, wait_for
+from local_federation import ROOT, Federation, Result, RunError, wait_for
 from local_federation.federation import TRUST_DOMAIN
 
 WEST = "eu-west"
 CENTRAL = "eu-central"
 NORTH = "eu-north"
+SPARE = "spare"
 KEY = "eu/acme/orders"
 APP = f"spiffe://{TRUST_DOMAIN}/workload/app"
 
@@ -111,3 +114,33 @@ def release(federation: Federation, node: str, placement: str = "eu") -> list[st
         insist(federation, "custodian", "release", placement, *options)
         arguments += ["--share", file]
     return arguments
+
+
+def data_of(federation: Federation, node: str) -> Path:
+    return federation.directory / "nodes" / node / "data"
+
+
+def give_up_west_and_central(federation: Federation) -> None:
+    federation.kill(WEST, CENTRAL)
+    insist(federation, "placement", "recover", "--directory", "--yes")
+    insist(federation, "placement", "recover", "eu", "--yes")
+
+
+def start_with_spare(start_federation: Callable[[Path], Federation], tmp_path: Path) -> Federation:
+    """Three holders with a key, and a spare node that has no vote."""
+    spare = f"  - {{name: {SPARE}, number: 4, region: eu-west, host: 127.0.0.1, "
+    spare += "peerPort: 7404, apiPort: 7504, metricsPort: 7604}\n"
+    text = (ROOT / "topology/three.yaml").read_text(encoding="utf-8")
+    (tmp_path / "four.yaml").write_text(text.replace("\ndirectory:", f"{spare}\ndirectory:"), encoding="utf-8")
+    federation = start_federation(tmp_path / "four.yaml")
+    insist(federation, "decrypt", *at(federation, NORTH), stdin=create_key(federation))
+    return federation
+
+
+def replace_disk(federation: Federation, node: str) -> None:
+    lose(federation, node)
+    launch(federation, node)
+    insist(federation, "node", "rejoin", node)
+    wait_for(f"{node} is ready", lambda: federation.states()[node] == "running")
+    await_voters(federation, "directory")
+    await_voters(federation, "eu")

@@ -124,6 +124,8 @@ extension KMSError {
         case recoverySourceNotFenced
         /// The node that has fenced this one runs.
         case laterHistoryExists(thanAt: String)
+        /// An abandoned directory gave the node's incarnation, or a higher one, to another disk.
+        case incarnationReused(node: String)
         /// A node is coming back with its stores.
         case nodeReturning
         /// No survivor has an epoch key that the placement needs.
@@ -168,7 +170,8 @@ extension KMSError.Reason {
             .auditRetained, .auditRetentionUnknown, .noCustodians, .placementNotOpen, .placementNotEmpty,
             .restoreUnfinished, .restoreIncomplete, .restoreOptionsDropped, .replacementDropsRedo, .survivorExists,
             .backupRevokesQuorum, .directoryWithoutQuorum, .recoveryNotNeeded, .recoveryTooEarly,
-            .recoverySourceNotFenced, .laterHistoryExists, .nodeReturning, .fencingIncomplete, .mountClosed:
+            .recoverySourceNotFenced, .laterHistoryExists, .incarnationReused, .nodeReturning, .fencingIncomplete,
+            .mountClosed:
             .invalidKeyState
         case .wrongPurpose, .subjectIsAuthority: .invalidRequest
         case .otherKeyExpected, .keyOfCiphertextUnknown: .ciphertextRejected

@@ -13,7 +13,7 @@ extension FederationService {
         try await core.serve(.manageNodes, in: context) { call in
             try await core.admitToFederation(call: &call)
             _ = try? await self.core.cluster.barrier(GroupID.directory, timeout: .seconds(2))
-            let present = try self.known(name)
+            var present = try self.known(name)
             guard !self.isReachable(present) else {
                 throw KMSError(
                     reason: .nodeStillRunning,
@@ -22,6 +22,7 @@ extension FederationService {
                 )
             }
             let store = keepingStores ? try self.fencedStore(of: present) : nil
+            if keepingStores { present = try await self.passAbandonedIncarnations(of: present, in: context) }
             let node = try await self.renew(present, with: store, in: context)
             let disk = keepingStores ? "its stores" : "an empty disk"
             call.record.effect = "node \(name) may come back with \(disk) as incarnation \(node.incarnation)"
@@ -67,6 +68,25 @@ extension FederationService {
         let isOffered = present.incarnation > 1 && !present.hasJoined
         let isSameOffer = store.map { $0 == present.storeID } ?? !core.cluster.isReturningWithStores(present)
         if isOffered, isSameOffer { return present }
+        return try await raiseIncarnation(of: present, with: store, in: context)
+    }
+
+    /// A disk takes only an offer above its own incarnation, which an abandoned directory may have raised further.
+    private func passAbandonedIncarnations(
+        of present: DirectoryNode, in context: RequestContext
+    ) async throws(KMSError) -> DirectoryNode {
+        guard let disk = core.cluster.peerDisks.abandonedDisk(of: present.number) else { return present }
+        var node = present
+        while node.incarnation < disk.incarnation || node.incarnation == disk.incarnation && node.storeID == disk.store
+        {
+            node = try await raiseIncarnation(of: node, with: nil, in: context)
+        }
+        return node
+    }
+
+    private func raiseIncarnation(
+        of present: DirectoryNode, with store: [UInt8]?, in context: RequestContext
+    ) async throws(KMSError) -> DirectoryNode {
         guard present.incarnation < .max else {
             throw KMSError(.quotaExceeded, "node \(present.name) was replaced too often")
         }
@@ -90,6 +110,7 @@ extension ClusterNode {
 extension PeerDiskRegistry {
     /// The stores of the node's earlier incarnations that this node has met.
     fileprivate func formerStores(of node: DirectoryNode) -> [[UInt8]] {
-        (1..<node.incarnation).compactMap { store(of: ReplicaID(node: node.number, incarnation: $0)) }
+        let met = (1..<node.incarnation).compactMap { store(of: ReplicaID(node: node.number, incarnation: $0)) }
+        return met + (abandonedDisk(of: node.number).map { [$0.store] } ?? [])
     }
 }

@@ -7,34 +7,31 @@ from disasters import (
     CENTRAL,
     KEY,
     NORTH,
+    SPARE,
     WEST,
     at,
     await_fence,
     await_refusal,
     await_voters,
     create_key,
+    data_of,
+    give_up_west_and_central,
     insist,
     launch,
     log_of,
     lose,
+    replace_disk,
+    start_with_spare,
 )
 
 from local_federation import ROOT, wait_for
 
 LATE = "eu/acme/late"
-SPARE = "spare"
 
 
 @pytest.fixture
 def four(start_federation, tmp_path):
-    """Three holders with a key, and a spare node that has no vote."""
-    spare = f"  - {{name: {SPARE}, number: 4, region: eu-west, host: 127.0.0.1, "
-    spare += "peerPort: 7404, apiPort: 7504, metricsPort: 7604}\n"
-    text = (ROOT / "topology/three.yaml").read_text(encoding="utf-8")
-    (tmp_path / "four.yaml").write_text(text.replace("\ndirectory:", f"{spare}\ndirectory:"), encoding="utf-8")
-    federation = start_federation(tmp_path / "four.yaml")
-    insist(federation, "decrypt", *at(federation, NORTH), stdin=create_key(federation))
-    return federation
+    return start_with_spare(start_federation, tmp_path)
 
 
 @pytest.fixture
@@ -43,12 +40,6 @@ def ciphertext(federation):
     sealed = create_key(federation)
     insist(federation, "decrypt", *at(federation, NORTH), stdin=sealed)
     return sealed
-
-
-def give_up_west_and_central(federation):
-    federation.kill(WEST, CENTRAL)
-    insist(federation, "placement", "recover", "--directory", "--yes")
-    insist(federation, "placement", "recover", "eu", "--yes")
 
 
 @pytest.mark.usefixtures("ciphertext")
@@ -122,20 +113,6 @@ def test_a_second_survivor_follows_the_recovery_while_the_lost_nodes_stay_away(s
     assert "no majority" not in federation.claviger("federation", "status", check=False).text
 
 
-def test_a_fenced_node_goes_on_only_when_the_survivor_is_gone_too(federation, ciphertext):
-    give_up_west_and_central(federation)
-    launch(federation, WEST)
-    await_fence(federation, WEST)
-    from_west = ["placement", "recover", "--directory", "--from-fenced", WEST, "--yes", *at(federation, WEST)]
-    await_refusal(federation, f"node {NORTH} is running", *from_west)
-
-    lose(federation, NORTH)
-    insist(federation, *from_west)
-    insist(federation, "placement", "recover", "eu", "--yes")
-
-    assert insist(federation, "decrypt", stdin=ciphertext).stdout == KEY.encode()
-
-
 @pytest.mark.usefixtures("ciphertext")
 def test_a_wiped_epoch_key_that_returns_with_an_old_copy_of_a_disk_is_a_violation(federation, tmp_path):
     data = federation.directory / "nodes" / NORTH / "data"
@@ -160,19 +137,6 @@ def test_a_wiped_epoch_key_that_returns_with_an_old_copy_of_a_disk_is_a_violatio
     insist(federation, "node", "rejoin", NORTH)
     await_voters(federation, "eu")
     insist(federation, "placement", "verify")
-
-
-def replace_disk(federation, node):
-    lose(federation, node)
-    launch(federation, node)
-    insist(federation, "node", "rejoin", node)
-    wait_for(f"{node} is ready", lambda: federation.states()[node] == "running")
-    await_voters(federation, "directory")
-    await_voters(federation, "eu")
-
-
-def data_of(federation, node):
-    return federation.directory / "nodes" / node / "data"
 
 
 def set_up_again(federation, node, kept):
@@ -255,58 +219,6 @@ def test_an_empty_disk_that_met_an_earlier_federation_joins_and_fences_nobody(fo
     insist(four, "doctor")
 
 
-def recover_from_west(federation, *others):
-    """Lets eu-west learn of its fence, stops the other nodes, and returns the plan of the recovery from it."""
-    launch(federation, WEST)
-    await_fence(federation, WEST)
-    federation.kill(*others)
-    command = ["placement", "recover", "--directory", "--from-fenced", WEST, "--yes", *at(federation, WEST)]
-    return insist(federation, *command).stderr
-
-
-def test_a_node_that_saw_the_first_recovery_yields_to_the_second_and_fences_nobody(four):
-    sealed = four.claviger("encrypt", KEY, stdin=b"kept").stdout
-    give_up_west_and_central(four)
-    # A plan reads the directory at a quorum, so the spare node knows of the fences afterwards.
-    insist(four, "topology", "plan", "topology.yaml", *at(four, SPARE))
-    recover_from_west(four, NORTH, SPARE)
-    insist(four, "placement", "recover", "eu", "--yes")
-
-    launch(four, SPARE)
-
-    await_fence(four, SPARE)
-    launch(four, NORTH)
-    await_fence(four, NORTH)
-    assert insist(four, "decrypt", *at(four, WEST), stdin=sealed).stdout == b"kept"
-
-
-def test_a_learner_that_led_the_abandoned_directory_is_fenced(four):
-    four.kill(WEST, CENTRAL, NORTH)
-    insist(four, "placement", "recover", "--directory", "--yes")
-    recover_from_west(four, SPARE)
-
-    launch(four, SPARE)
-
-    await_fence(four, SPARE)
-
-
-def test_a_disk_that_joined_the_abandoned_history_is_fenced_and_fences_nobody(federation, ciphertext, tmp_path):
-    give_up_west_and_central(federation)
-    shutil.move(data_of(federation, WEST), tmp_path / "first")
-    shutil.rmtree(data_of(federation, CENTRAL))
-    launch(federation, WEST, CENTRAL)
-    await_voters(federation, "eu")
-    lose(federation, WEST)
-    shutil.move(tmp_path / "first", data_of(federation, WEST))
-    assert "destroy such disks" in recover_from_west(federation, NORTH, CENTRAL)
-    insist(federation, "placement", "recover", "eu", "--yes")
-
-    launch(federation, CENTRAL)
-
-    await_fence(federation, CENTRAL)
-    assert insist(federation, "decrypt", *at(federation, WEST), stdin=ciphertext).stdout == KEY.encode()
-
-
 def test_a_learner_whose_directory_halts_comes_back_as_the_doctor_advises(four):
     four.kill(NORTH)
     for number in range(30):
@@ -324,33 +236,3 @@ def test_a_learner_whose_directory_halts_comes_back_as_the_doctor_advises(four):
     launch(four, SPARE)
 
     insist(four, "ca", "revoke", "--uri", "spiffe://claviger.local/operator/gone0", *at(four, SPARE))
-
-
-def test_a_placement_on_learners_alone_outlives_a_recovery_from_a_fenced_node(start_federation, tmp_path):
-    learners = ["us-4", "us-5", "us-6"]
-    nodes = "".join(
-        f"  - {{name: us-{n}, number: {n}, region: us, host: 127.0.0.1, "
-        f"peerPort: 740{n}, apiPort: 750{n}, metricsPort: 760{n}}}\n"
-        for n in (4, 5, 6)
-    )
-    text = (ROOT / "topology/three.yaml").read_text(encoding="utf-8")
-    text = text.replace("regions:\n", "regions:\n  us: {cloud: aws, jurisdictions: [US]}\n")
-    text = text.replace("\ndirectory:", f"{nodes}\ndirectory:")
-    text += "  us: {jurisdictions: [US], replicas: 3, survive: node}\n"
-    (tmp_path / "six.yaml").write_text(text, encoding="utf-8")
-    federation = start_federation(tmp_path / "six.yaml")
-    federation.allow(placement="us", tenant="acme", actions=["use", "manage"])
-    federation.kill(WEST, CENTRAL)
-    insist(federation, "placement", "recover", "--directory", "--yes")
-    insist(federation, "key", "create", "us/acme/late")
-    sealed = insist(federation, "encrypt", "us/acme/late", stdin=b"late").stdout
-    recover_from_west(federation, NORTH, *learners)
-    launch(federation, *learners)
-
-    for node in learners:
-        await_fence(federation, node)
-        insist(federation, "node", "rejoin", node, "--keep-stores")
-    insist(federation, "placement", "recover", "us", "--yes")
-
-    await_voters(federation, "us")
-    assert insist(federation, "decrypt", stdin=sealed).stdout == b"late"

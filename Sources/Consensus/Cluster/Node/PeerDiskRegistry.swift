@@ -41,6 +41,8 @@ package final class PeerDiskRegistry: Sendable {
         var sightings: [ReplicaID: DiskSighting] = [:]
         /// Stores of incarnations that the directory here does not know yet.
         var early: [ReplicaID: [UInt8]] = [:]
+        /// By node: the disk of an abandoned lineage with which it last asked to connect.
+        var abandoned: [UInt16: RejoinOffer] = [:]
         var storedLineage: DirectoryLineage?
         var directory = Directory { _ in nil }
     }
@@ -79,6 +81,9 @@ package final class PeerDiskRegistry: Sendable {
         return isOfOtherSetup(sighting.lineage) ? nil : sighting.store
     }
 
+    /// The disk of an abandoned lineage on which the node runs. The directory may never have heard of it.
+    package func abandonedDisk(of node: UInt16) -> RejoinOffer? { state.withLock { $0.abandoned[node] } }
+
     /// The value that must be written down under `key` for a replica that is new.
     package func fact(of replica: ReplicaID) -> [UInt8]? { state.withLock { $0.sightings[replica]?.fact } }
 
@@ -116,11 +121,14 @@ package final class PeerDiskRegistry: Sendable {
         let isLater = isOfLaterLineage(hello)
         let history = isLater ? hello.lineage : lineage ?? hello.lineage
         let entry = isLater ? nil : directory.entry(node)
-        let isPresent = entry?.offer == RejoinOffer(incarnation: incarnation, store: hello.store)
+        let disk = RejoinOffer(incarnation: incarnation, store: hello.store)
+        let isPresent = entry?.offer == disk
         if !isPresent, directory.isSuperseded(hello.store) { return (DiskRefusal(.superseded, of: hello.node), false) }
         if isStranger(hello, entry: entry) { return (DiskRefusal(.otherSetup, of: hello.node), false) }
         let offer = entry.flatMap { !$0.isTaken && $0.offer.incarnation > incarnation ? $0.offer : nil }
-        if isOfEarlierLineage(hello) { return (DiskRefusal(.abandoned, of: hello.node, offer: offer), false) }
+        let isAbandoned = isOfEarlierLineage(hello)
+        state.withLock { $0.abandoned[node] = isAbandoned ? disk : nil }
+        if isAbandoned { return (DiskRefusal(.abandoned, of: hello.node, offer: offer), false) }
         return state.withLock { state in
             let sightings = state.sightings.filter { $0.key.node == node && $0.value.counts(in: history) }
             let known = sightings[hello.replica]?.store

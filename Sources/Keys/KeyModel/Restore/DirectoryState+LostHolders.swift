@@ -12,6 +12,17 @@ extension DirectoryState {
         nodes.filter { $0.number != fenced && !$0.isRemoved && !$0.storeID.isEmpty }
     }
 
+    /// The holders that an abandoned directory admitted, under an incarnation that this one has given to another disk
+    /// or has yet to give. A group with such rows would credit that disk with epoch keys that it never got.
+    package func holdersOfAbandonedLineage(among holders: [Holder]) -> [Holder] {
+        guard let cluster, cluster.lineage != cluster.firstLineage else { return [] }
+        return holders.filter { holder in
+            guard let entry = node(ReplicaID(holder.replica).node), !entry.isRemoved else { return false }
+            return holder.replica > entry.replica
+                || holder.replica == entry.replica && holder.sealingKey != entry.sealingKey
+        }
+    }
+
     /// The disks that may have a group's keys although the rows of the replica that recovers it do not know them.
     /// Nothing waits for a non-voter, so it can miss whole moves. In doubt a disk is named, since an operator can
     /// attest it.

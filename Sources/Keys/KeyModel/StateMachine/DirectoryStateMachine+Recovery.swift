@@ -91,6 +91,11 @@ extension DirectoryStateMachine {
             table.put(node)
             // Clients compare incarnations within one lineage, and those of this one have gone back.
             next.lineage = max(record.lineage &+ 1, UInt64(clamping: record.clock))
+            // A kept replica follows only assignments that are newer than those of the abandoned directory.
+            for var group in table.groups() where group.version < next.lineage {
+                group.version = next.lineage
+                table.put(group)
+            }
         }
         table.setCluster(next)
         fence(claim.lost, in: &table)

@@ -168,7 +168,7 @@ struct RecoverCommand: AsyncParsableCommand {
             throw CommandFailure("no node that answers has any of its data left: see `claviger restore`")
         }
         let seen = try await send(call, to: first, client)
-        let plan =
+        var plan =
             seen.survivors.first?.node == first ? seen : try await send(call, to: seen.survivors.first?.node, client)
         // The survivor may be the one that is cut off.
         if let alive = plan.lost.first(where: holders.contains) {
@@ -178,6 +178,9 @@ struct RecoverCommand: AsyncParsableCommand {
         if let best = plan.survivors.first, !directory {
             let end = LogEnd(generation: 0, term: best.lastTerm, index: best.lastIndex)
             try refuse(for: replicas.filter { $0.isNodeFenced && $0.end > end }.max { $0.end < $1.end })
+        }
+        if !client.asksOthers {
+            plan.warnings.append("with --only, the other nodes were not asked whether they run or have later writes")
         }
         return plan
     }
@@ -219,6 +222,8 @@ struct RecoverCommand: AsyncParsableCommand {
         if !result.placementsInNeed.isEmpty {
             text +=
                 ": keep the disks of \(absent) until \(result.placementsInNeed.joined(separator: ", ")) is recovered"
+        } else if !absent.isEmpty, fromFenced != nil {
+            text += ": keep the disks of \(absent) until every placement is recovered"
         } else if !absent.isEmpty {
             text += ": start \(absent) with empty disks, and set the old ones aside if they still exist"
         }

@@ -71,6 +71,9 @@ package enum CommandLineAdvice {
         case .backupRevokesQuorum: return ", or " + skipRevocation
         case .directoryWithoutQuorum: return ": run `claviger placement recover --directory` first"
         case .recoverySourceNotFenced: return ": omit --from-fenced"
+        case .incarnationReused(let node):
+            return ". Once the directory has a majority without it, stop it, run `claviger node rejoin \(node)` and "
+                + "`claviger node rejoin \(node) --keep-stores`, and start it"
         case .laterHistoryExists(let node):
             return ", and take this node back with `claviger node rejoin \(node) --keep-stores`"
         case .epochKeyLost: return "; or recover with --hold, and see which keys open" + rejoinWithStores

@@ -212,6 +212,12 @@ package final class PlacementController: Sendable {
     }
 
     private func removeReplica(of group: DirectoryGroup) async throws(KMSError) {
+        // A recovered directory may have forgotten a placement, and given its group's number to another one.
+        if let other = core.placements.all.first(where: { $0.group.rawValue == group.id }),
+            other.name != group.placement
+        {
+            throw Self.refusalToRemove(other, for: group)
+        }
         if let runtime = core.placements[group.placement] {
             core.placements.remove(runtime.name)
             runtime.release()
@@ -228,10 +234,22 @@ package final class PlacementController: Sendable {
         }
     }
 
+    /// It is an internal error so that it is logged, because only an operator can resolve it.
+    private static func refusalToRemove(_ kept: PlacementRuntime, for group: DirectoryGroup) -> KMSError {
+        KMSError(
+            .internalError,
+            "this node keeps a replica of \(kept.name) that the directory has forgotten, so it does not join the new "
+                + "placement \(group.placement): recover \(kept.name), or set this disk aside and rejoin the node")
+    }
+
     /// A replica from before the node was fenced is kept for a recovery until another holder leads the placement.
     private func removeIfSuperseded(_ kept: PlacementRuntime, of group: DirectoryGroup) async throws(KMSError)
         -> NextPass
     {
+        // A group that was never reassigned or recovered was created after this replica, and has none of its keys.
+        guard kept.group.rawValue == group.id, group.version > 1 || group.founder != nil else {
+            throw Self.refusalToRemove(kept, for: group)
+        }
         for replica in group.holders where replica != own {
             guard await LogReport.ask(ReplicaID(replica), about: kept.group, from: core)?.isLeader == true,
                 kept.status.isFenced

@@ -48,6 +48,7 @@ package final class RecoveryService: Sendable {
                 plan.warnings.append(problem)
             }
             if let runtime, best.node == core.node {
+                try checkHoldersAreOfThisLineage(at: runtime)
                 plan.warnings += unknownDisks(of: runtime, survey).map { disk in
                     "disk \(disk.incarnation) of node \(disk.node) may have got the keys after the end of this log; "
                         + "receipts will wait until it is wiped or attested as destroyed"
@@ -160,6 +161,15 @@ package final class RecoveryService: Sendable {
         try await core.cluster.confirmDirectoryForRecovery()
     }
 
+    private func checkHoldersAreOfThisLineage(at runtime: PlacementRuntime) throws(KMSError) {
+        let holders = federation.directory.holdersOfAbandonedLineage(among: runtime.view.holders)
+        guard let holder = holders.first else { return }
+        throw KMSError(
+            reason: .incarnationReused(node: holder.node),
+            "the log of \(core.node) knows another disk of \(holder.node) as incarnation "
+                + "\(ReplicaID(holder.replica).incarnation), so that node needs a higher one")
+    }
+
     /// An epoch begins to wrap once a majority has its key, and that majority may be the lost one.
     private func missingEpochKey(at runtime: PlacementRuntime, _ survey: SurvivorSurvey) -> String? {
         let state = federation.directory
@@ -203,7 +213,8 @@ package final class RecoveryService: Sendable {
         }
         if core.cluster.fence != nil {
             plan.warnings.append(
-                "no receipt will wait for a disk that joined after node \(core.node) was fenced: destroy such disks")
+                "receipts may omit a disk that joined after node \(core.node) was fenced: destroy such disks once "
+                    + "every placement is recovered")
         }
         plan.noteOtherPlacements(in: federation.directory, without: survey.lost.map(\.replica.rawValue))
         guard let runtime else {

@@ -73,6 +73,7 @@ struct GroupClaimTests {
         _ = directory.apply(.claimGroup(claim))
         #expect(directory.table.cluster()?.lineage != lineage)
         #expect(directory.table.cluster()?.firstLineage == lineage)
+        #expect(directory.table.group(2)?.version == directory.table.cluster()?.lineage)
     }
 
     @Test("A restore adds revocations, removes none, and never gives up a store that a node has")

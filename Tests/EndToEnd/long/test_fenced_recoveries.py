@@ -1,0 +1,202 @@
+"""`placement recover --from-fenced`, and the disks of the history that it abandons."""
+
+import shutil
+
+import pytest
+from disasters import (
+    CENTRAL,
+    KEY,
+    NORTH,
+    SPARE,
+    WEST,
+    at,
+    await_fence,
+    await_refusal,
+    await_voters,
+    create_key,
+    data_of,
+    give_up_west_and_central,
+    insist,
+    launch,
+    log_of,
+    lose,
+    replace_disk,
+    start_with_spare,
+)
+
+from local_federation import ROOT, wait_for
+
+
+@pytest.fixture
+def four(start_federation, tmp_path):
+    return start_with_spare(start_federation, tmp_path)
+
+
+@pytest.fixture
+def ciphertext(federation):
+    """Of a key that every node has."""
+    sealed = create_key(federation)
+    insist(federation, "decrypt", *at(federation, NORTH), stdin=sealed)
+    return sealed
+
+
+def test_a_fenced_node_goes_on_only_when_the_survivor_is_gone_too(federation, ciphertext):
+    give_up_west_and_central(federation)
+    launch(federation, WEST)
+    await_fence(federation, WEST)
+    from_west = ["placement", "recover", "--directory", "--from-fenced", WEST, "--yes", *at(federation, WEST)]
+    await_refusal(federation, f"node {NORTH} is running", *from_west)
+
+    lose(federation, NORTH)
+    insist(federation, *from_west)
+    insist(federation, "placement", "recover", "eu", "--yes")
+
+    assert insist(federation, "decrypt", stdin=ciphertext).stdout == KEY.encode()
+
+
+def recover_from_west(federation, *others):
+    """Lets eu-west learn of its fence, stops the other nodes, and returns the plan of the recovery from it."""
+    launch(federation, WEST)
+    await_fence(federation, WEST)
+    federation.kill(*others)
+    command = ["placement", "recover", "--directory", "--from-fenced", WEST, "--yes", *at(federation, WEST)]
+    return insist(federation, *command).stderr
+
+
+def test_a_node_that_saw_the_first_recovery_yields_to_the_second_and_fences_nobody(four):
+    sealed = four.claviger("encrypt", KEY, stdin=b"kept").stdout
+    give_up_west_and_central(four)
+    # A plan reads the directory at a quorum, so the spare node knows of the fences afterwards.
+    insist(four, "topology", "plan", "topology.yaml", *at(four, SPARE))
+    recover_from_west(four, NORTH, SPARE)
+    insist(four, "placement", "recover", "eu", "--yes")
+
+    launch(four, SPARE)
+
+    await_fence(four, SPARE)
+    launch(four, NORTH)
+    await_fence(four, NORTH)
+    assert insist(four, "decrypt", *at(four, WEST), stdin=sealed).stdout == b"kept"
+
+
+def test_a_learner_that_led_the_abandoned_directory_is_fenced(four):
+    four.kill(WEST, CENTRAL, NORTH)
+    insist(four, "placement", "recover", "--directory", "--yes")
+    recover_from_west(four, SPARE)
+
+    launch(four, SPARE)
+
+    await_fence(four, SPARE)
+
+
+def grow_back(federation, tmp_path):
+    """Recovers from eu-north, and gives the other two new disks. The first one of eu-west is set aside."""
+    give_up_west_and_central(federation)
+    shutil.move(data_of(federation, WEST), tmp_path / "first")
+    shutil.rmtree(data_of(federation, CENTRAL))
+    launch(federation, WEST, CENTRAL)
+    await_voters(federation, "eu")
+
+
+def put_first_disk_back(federation, tmp_path):
+    lose(federation, WEST)
+    shutil.move(tmp_path / "first", data_of(federation, WEST))
+
+
+def bring_back(federation, *nodes):
+    launch(federation, *nodes)
+    for node in nodes:
+        await_fence(federation, node)
+        insist(federation, "node", "rejoin", node, "--keep-stores", *at(federation, WEST))
+
+
+def test_a_disk_that_joined_the_abandoned_history_is_fenced_and_fences_nobody(federation, ciphertext, tmp_path):
+    grow_back(federation, tmp_path)
+    put_first_disk_back(federation, tmp_path)
+    assert "destroy such disks" in recover_from_west(federation, NORTH, CENTRAL)
+    insist(federation, "placement", "recover", "eu", "--yes")
+
+    launch(federation, CENTRAL)
+
+    await_fence(federation, CENTRAL)
+    assert insist(federation, "decrypt", *at(federation, WEST), stdin=ciphertext).stdout == KEY.encode()
+
+
+def test_a_placement_on_learners_alone_outlives_a_recovery_from_a_fenced_node(start_federation, tmp_path):
+    learners = ["us-4", "us-5", "us-6"]
+    nodes = "".join(
+        f"  - {{name: us-{n}, number: {n}, region: us, host: 127.0.0.1, "
+        f"peerPort: 740{n}, apiPort: 750{n}, metricsPort: 760{n}}}\n"
+        for n in (4, 5, 6)
+    )
+    text = (ROOT / "topology/three.yaml").read_text(encoding="utf-8")
+    text = text.replace("regions:\n", "regions:\n  us: {cloud: aws, jurisdictions: [US]}\n")
+    text = text.replace("\ndirectory:", f"{nodes}\ndirectory:")
+    text += "  us: {jurisdictions: [US], replicas: 3, survive: node}\n"
+    (tmp_path / "six.yaml").write_text(text, encoding="utf-8")
+    federation = start_federation(tmp_path / "six.yaml")
+    federation.allow(placement="us", tenant="acme", actions=["use", "manage"])
+    federation.kill(WEST, CENTRAL)
+    insist(federation, "placement", "recover", "--directory", "--yes")
+    insist(federation, "key", "create", "us/acme/late")
+    sealed = insist(federation, "encrypt", "us/acme/late", stdin=b"late").stdout
+    recover_from_west(federation, NORTH, *learners)
+
+    bring_back(federation, *learners)
+    insist(federation, "placement", "recover", "us", "--yes")
+
+    await_voters(federation, "us")
+    assert insist(federation, "decrypt", stdin=sealed).stdout == b"late"
+
+
+@pytest.mark.usefixtures("ciphertext")
+def test_a_placement_goes_on_from_disks_that_the_directory_has_forgotten(federation, tmp_path):
+    grow_back(federation, tmp_path)
+    for _ in range(3):
+        replace_disk(federation, CENTRAL)
+    insist(federation, "key", "create", "eu/acme/late")
+    late = insist(federation, "encrypt", "eu/acme/late", stdin=b"late").stdout
+    put_first_disk_back(federation, tmp_path)
+    recover_from_west(federation, NORTH, CENTRAL)
+    unasked = insist(federation, "placement", "recover", "eu", "--dry-run", *at(federation, WEST))
+    assert "the other nodes were not asked" in unasked.stderr + unasked.text
+    bring_back(federation, NORTH, CENTRAL)
+    await_voters(federation, "directory")
+    await_refusal(federation, f"rejoin {WEST} --keep-stores`, and start it", "placement", "recover", "eu", "--yes")
+
+    federation.kill(WEST)
+    insist(federation, "node", "rejoin", WEST)
+    insist(federation, "node", "rejoin", WEST, "--keep-stores")
+    launch(federation, WEST)
+    insist(federation, "placement", "recover", "eu", "--yes")
+
+    await_voters(federation, "eu")
+    for node in (WEST, CENTRAL, NORTH):
+        assert insist(federation, "decrypt", *at(federation, node), stdin=late).stdout == b"late"
+
+
+@pytest.mark.usefixtures("ciphertext")
+@pytest.mark.parametrize("new", ["pay", "web"])
+def test_a_new_placement_does_not_remove_the_kept_replica_of_a_forgotten_one(federation, tmp_path, new):
+    def create(name, *options, check=True):
+        text = (federation.folder / "topology.yaml").read_text(encoding="utf-8")
+        (tmp_path / "more.yaml").write_text(f"{text}  {name}: {{jurisdictions: [EU]}}\n", encoding="utf-8")
+        federation.claviger("topology", "apply", str(tmp_path / "more.yaml"), *options, check=check)
+
+    grow_back(federation, tmp_path)
+    create("pay")
+    put_first_disk_back(federation, tmp_path)
+    recover_from_west(federation, NORTH, CENTRAL)
+    insist(federation, "placement", "recover", "eu", "--yes")
+    shutil.rmtree(data_of(federation, CENTRAL))
+    launch(federation, CENTRAL)
+    bring_back(federation, NORTH)
+    await_voters(federation, "eu")
+
+    create(new, "--wait", "5", check=False)
+
+    wait_for("the replica is kept", lambda: "keeps a replica of pay" in log_of(federation, NORTH))
+    federation.kill(NORTH)
+    written = len(log_of(federation, NORTH))
+    launch(federation, NORTH)
+    wait_for("it is still stored", lambda: 'kept for a recovery" raft.group=3' in log_of(federation, NORTH)[written:])
