@@ -128,7 +128,7 @@ def give_up_west_and_central(federation: Federation) -> None:
 
 def start_with_spare(start_federation: Callable[[Path], Federation], tmp_path: Path) -> Federation:
     """Three holders with a key, and a spare node that has no vote."""
-    spare = f"  - {{name: {SPARE}, number: 4, region: eu-west, host: 127.0.0.1, "
+    spare = f"  - {{name: {SPARE}, number: 4, region: eu-central, host: 127.0.0.1, "
     spare += "peerPort: 7404, apiPort: 7504, metricsPort: 7604}\n"
     text = (ROOT / "topology/three.yaml").read_text(encoding="utf-8")
     (tmp_path / "four.yaml").write_text(text.replace("\ndirectory:", f"{spare}\ndirectory:"), encoding="utf-8")

@@ -110,6 +110,15 @@ def bring_back(federation, *nodes):
         insist(federation, "node", "rejoin", node, "--keep-stores", *at(federation, WEST))
 
 
+def bring_back_despite_the_refusal(federation, node):
+    launch(federation, node)
+    await_fence(federation, node)
+    await_refusal(federation, f"--from-fenced {node}", "node", "rejoin", node, "--keep-stores")
+    federation.kill(node)
+    insist(federation, "node", "rejoin", node, "--keep-stores")
+    launch(federation, node)
+
+
 def test_a_disk_that_joined_the_abandoned_history_is_fenced_and_fences_nobody(federation, ciphertext, tmp_path):
     grow_back(federation, tmp_path)
     put_first_disk_back(federation, tmp_path)
@@ -190,7 +199,7 @@ def test_a_new_placement_does_not_remove_the_kept_replica_of_a_forgotten_one(fed
     insist(federation, "placement", "recover", "eu", "--yes")
     shutil.rmtree(data_of(federation, CENTRAL))
     launch(federation, CENTRAL)
-    bring_back(federation, NORTH)
+    bring_back_despite_the_refusal(federation, NORTH)
     await_voters(federation, "eu")
 
     create(new, "--wait", "5", check=False)
@@ -200,3 +209,35 @@ def test_a_new_placement_does_not_remove_the_kept_replica_of_a_forgotten_one(fed
     written = len(log_of(federation, NORTH))
     launch(federation, NORTH)
     wait_for("it is still stored", lambda: 'kept for a recovery" raft.group=3' in log_of(federation, NORTH)[written:])
+
+
+def forget_a_move_to_the_spare_node(four, tmp_path):
+    """Returns a ciphertext of a key that only the spare node's disk has."""
+    grow_back(four, tmp_path)
+    insist(four, "node", "replace", CENTRAL, "--with", SPARE)
+    insist(four, "key", "create", "eu/acme/late")
+    late = insist(four, "encrypt", "eu/acme/late", *at(four, SPARE), stdin=b"late").stdout
+    put_first_disk_back(four, tmp_path)
+    recover_from_west(four, NORTH, SPARE)
+    return late
+
+
+def test_a_forgotten_holder_is_neither_overlooked_nor_wiped(four, tmp_path):
+    forget_a_move_to_the_spare_node(four, tmp_path)
+
+    bring_back_despite_the_refusal(four, SPARE)
+
+    wait_for("the replica is kept", lambda: "keeps a replica of eu" in log_of(four, SPARE))
+    await_refusal(four, f"node {SPARE} has later writes", "placement", "recover", "eu", "--yes")
+
+
+def test_the_federation_goes_on_from_a_forgotten_holder(four, tmp_path):
+    late = forget_a_move_to_the_spare_node(four, tmp_path)
+    launch(four, SPARE)
+    await_fence(four, SPARE)
+    four.kill(WEST)
+
+    insist(four, "placement", "recover", "--directory", "--from-fenced", SPARE, "--yes", *at(four, SPARE))
+    insist(four, "placement", "recover", "eu", "--yes")
+
+    assert insist(four, "decrypt", stdin=late).stdout == b"late"

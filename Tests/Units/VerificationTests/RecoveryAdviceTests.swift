@@ -35,6 +35,19 @@ import Verification
         }
     }
 
+    @Test("A kept replica beside empty ones is recovered") func keptBesideEmpty() {
+        var federation = SampleFederation()
+        for index in 0..<3 {
+            federation.changeReplicas(of: index) {
+                $0.leader = ""
+                $0.isFenced = index == 0
+                $0.stopped = index == 0 ? "fenced: this replica is kept for a recovery" : nil
+                $0.applied = index == 0 ? 10 : 0
+            }
+        }
+        #expect(federation.advice(.quorum, "eu") == "run 'claviger placement recover eu'")
+    }
+
     @Test("The steps of a restore read as a sentence") func restoreSteps() {
         let advice = SampleFederation(down: ["n0", "n1", "n2"]).advice(.quorum, "eu")
         #expect(advice.contains("permanently lost, start the holders with empty disks, run 'claviger node rejoin"))

@@ -69,7 +69,12 @@ struct RecoveryAdvice {
     func advice(forGroupWithoutMajority group: GroupHealth) -> String {
         let stopped = group.voters.filter { voter in !group.running.contains { $0.node == voter } }
         let hasOnlyEmptyReplicas = !group.running.isEmpty && group.survivors.isEmpty
-        guard group.margin(without: stopped) < 0 || hasOnlyEmptyReplicas else {
+        let runsOnlyEmpty = !group.running.isEmpty && group.running.allSatisfy { $0.replica.applied == 0 }
+        // Empty replicas elect nobody, however many of them run.
+        if runsOnlyEmpty, !group.survivors.isEmpty, stopped.allSatisfy(group.survivors.contains) {
+            return recovery(of: group)
+        }
+        guard group.margin(without: stopped) < 0 || runsOnlyEmpty else {
             return
                 "enough voters are running: repair the network between their peer ports, and do not recover the group"
         }

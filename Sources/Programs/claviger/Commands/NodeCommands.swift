@@ -59,17 +59,40 @@ struct NodeCommand: ParsableCommand {
 
         func run() async throws {
             try await node.change { client in
-                // An older node would ignore the flag, and give an incarnation that only an empty disk can take.
-                if keepStores, try await client.describeFederation().lineage == 0 {
-                    throw CommandFailure("--keep-stores requires feature level 5: run `claviger federation upgrade`")
-                }
-                let fence = keepStores ? try? await client.nodeStatus(node: node.name, timeout: .seconds(3)).fence : nil
-                if let fence, !fence.isEmpty, !NodeFacts.Standing.fenced(fence).mayReturnWithStores {
-                    throw CommandFailure(
-                        "this disk cannot rejoin the federation (\(fence)): start the node with another disk")
-                }
+                if keepStores { try await checkStores(client) }
                 return try await client.rejoinNode(node.name, keepingStores: keepStores)
             }
+        }
+
+        private func checkStores(_ client: FailoverClient) async throws {
+            let federation = try await client.describeFederation()
+            // An older node would ignore the flag, and give an incarnation that only an empty disk can take.
+            guard federation.lineage != 0 else {
+                throw CommandFailure("--keep-stores requires feature level 5: run `claviger federation upgrade`")
+            }
+            guard let status = try? await client.nodeStatus(node: node.name, timeout: .seconds(3)),
+                !status.fence.isEmpty
+            else { return }
+            guard NodeFacts.Standing.fenced(status.fence).mayReturnWithStores else {
+                throw CommandFailure(
+                    "this disk cannot rejoin the federation (\(status.fence)): start the node with another disk")
+            }
+            // The rejoin removes the node's own directory, which alone knows of such a replica.
+            guard let forgotten = status.groups.first(where: { isForgotten($0, by: federation) }) else { return }
+            throw CommandFailure(
+                "node \(node.name) has a replica of group \(forgotten.id) that the directory has forgotten, and that "
+                    + "a recovery cannot use. To keep its writes, stop all other nodes, and run `claviger placement "
+                    + "recover --directory --from-fenced \(node.name)`. To give them up, stop that node and retry")
+        }
+
+        private func isForgotten(_ replica: Claviger_V1_Group, by federation: Claviger_V1_DescribeFederationResponse)
+            -> Bool
+        {
+            guard replica.id != FederationSurvey.directoryGroup, replica.applied > 0 else { return false }
+            guard let placement = federation.placements.first(where: { $0.group == replica.id }),
+                replica.placement.isEmpty || replica.placement == placement.name
+            else { return true }
+            return !(placement.allHolders + placement.wiping + placement.abandoned).contains(node.name)
         }
     }
 }

@@ -178,6 +178,13 @@ struct RecoverCommand: AsyncParsableCommand {
         if let best = plan.survivors.first, !directory {
             let end = LogEnd(generation: 0, term: best.lastTerm, index: best.lastIndex)
             try refuse(for: replicas.filter { $0.isNodeFenced && $0.end > end }.max { $0.end < $1.end })
+            let compared = plan.survivors.map(\.node)
+            if let kept = replicas.first(where: { $0.isKept && $0.end > end && !compared.contains($0.node) }) {
+                throw CommandFailure(
+                    "node \(kept.node) has later writes, but the survivors do not know it as a holder. Start it with "
+                        + "a copy of its disk from before its rejoin, and use --from-fenced there; or stop that node "
+                        + "to give up its writes")
+            }
         }
         if !client.asksOthers {
             plan.warnings.append("with --only, the other nodes were not asked whether they run or have later writes")
@@ -237,6 +244,8 @@ private struct Replica {
     let node: String
     let end: LogEnd
     let isNodeFenced: Bool
+    /// Whether the replica has stopped and waits for a recovery.
+    let isKept: Bool
 
     init?(of group: UInt64, at node: String, in survey: FederationSurvey) {
         guard let status = survey.answer(of: node)?.status,
@@ -246,5 +255,6 @@ private struct Replica {
         self.node = node
         end = LogEnd(generation: 0, term: replica.lastTerm, index: replica.lastIndex)
         isNodeFenced = !status.fence.isEmpty
+        isKept = replica.isFenced
     }
 }

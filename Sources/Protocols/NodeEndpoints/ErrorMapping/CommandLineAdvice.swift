@@ -53,6 +53,8 @@ package enum CommandLineAdvice {
         case .usageUnknown: return ": see `claviger doctor`, or retry with --even-if-used"
         case .subjectIsAuthority: return "; see `claviger ca trust --remove`"
         case .nodeFenced(let node, let canReturn): return ": " + forFencedNode(node, canReturn: canReturn)
+        case .nodeNotFenced:
+            return ". If it says that it is fenced, it runs on another disk: rejoin it without --keep-stores first"
         case .diskUnknown: return " with --endpoint and --only"
         case .auditRetained(let placement, let age):
             return ": wait, or have `claviger audit prune \(placement) --older-than \(AuditRetention.text(age))` "

@@ -238,8 +238,8 @@ package final class PlacementController: Sendable {
     private static func refusalToRemove(_ kept: PlacementRuntime, for group: DirectoryGroup) -> KMSError {
         KMSError(
             .internalError,
-            "this node keeps a replica of \(kept.name) that the directory has forgotten, so it does not join the new "
-                + "placement \(group.placement): recover \(kept.name), or set this disk aside and rejoin the node")
+            "this node keeps a replica of \(kept.name) that the directory has forgotten, and takes no part in "
+                + "placement \(group.placement): set this disk aside, and rejoin the node with an empty one")
     }
 
     /// A replica from before the node was fenced is kept for a recovery until another holder leads the placement.
@@ -247,7 +247,9 @@ package final class PlacementController: Sendable {
         -> NextPass
     {
         // A group that was never reassigned or recovered was created after this replica, and has none of its keys.
-        guard kept.group.rawValue == group.id, group.version > 1 || group.founder != nil else {
+        let isSameGroup = kept.group.rawValue == group.id && (group.version > 1 || group.founder != nil)
+        // No recovery has compared the log of a node that the directory does not know as a holder.
+        guard isSameGroup, group.involves(core.cluster.replica.node) else {
             throw Self.refusalToRemove(kept, for: group)
         }
         for replica in group.holders where replica != own {
