@@ -107,7 +107,7 @@ def bring_back(federation, *nodes):
     launch(federation, *nodes)
     for node in nodes:
         await_fence(federation, node)
-        insist(federation, "node", "rejoin", node, "--keep-stores", *at(federation, WEST))
+        insist(federation, "node", "rejoin", node, "--keep-stores", *at(federation, WEST)[:-1])
 
 
 def bring_back_despite_the_refusal(federation, node):
@@ -225,7 +225,7 @@ def forget_a_move_to_the_spare_node(four, tmp_path):
 def test_a_forgotten_holder_is_neither_overlooked_nor_wiped(four, tmp_path):
     forget_a_move_to_the_spare_node(four, tmp_path)
 
-    bring_back_despite_the_refusal(four, SPARE)
+    bring_back(four, SPARE)
 
     wait_for("the replica is kept", lambda: "keeps a replica of eu" in log_of(four, SPARE))
     await_refusal(four, f"node {SPARE} has later writes", "placement", "recover", "eu", "--yes")

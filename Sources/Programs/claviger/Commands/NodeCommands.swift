@@ -89,10 +89,9 @@ struct NodeCommand: ParsableCommand {
             -> Bool
         {
             guard replica.id != FederationSurvey.directoryGroup, replica.applied > 0 else { return false }
-            guard let placement = federation.placements.first(where: { $0.group == replica.id }),
-                replica.placement.isEmpty || replica.placement == placement.name
-            else { return true }
-            return !(placement.allHolders + placement.wiping + placement.abandoned).contains(node.name)
+            // The description lists no fenced holders, so a forgotten move does not show here.
+            guard let placement = federation.placements.first(where: { $0.group == replica.id }) else { return true }
+            return !replica.placement.isEmpty && replica.placement != placement.name
         }
     }
 }
