@@ -65,18 +65,9 @@ struct RejoinIdentity {
             && FenceFacts.reason(of: identity.replica, in: store) != nil
     }
 
-    /// Gives the store and the epoch keys to this incarnation. Replicas of placements stay fenced, and that of the
-    /// directory goes, since a working directory has made the offer. Each step may be repeated.
+    /// Gives the store and the epoch keys to this incarnation. Each step may be repeated.
     func takeOver(_ store: RocksDBStore, of identity: StoreIdentity, _ settings: NodeSettings, seal: Keyring) throws {
-        for group in try store.groups().map(\.group) {
-            if group == GroupID.directory {
-                try store.removeGroup(group)
-                try store.sweepNow()
-            } else {
-                try FenceFacts.setAside(group, in: store)
-            }
-        }
-        try store.setFact(nil, for: PeerDiskRegistry.lineageKey)
+        try FenceFacts.prepareRejoin(of: store, directory: GroupID.directory)
         let next = ReplicaID(node: identity.node, incarnation: incarnation)
         try NodeSecrets.open(seal) { () throws(CryptoError) in
             try EpochStore.handOver(

@@ -13,6 +13,7 @@ from disasters import (
     await_fence,
     await_refusal,
     await_voters,
+    back_up,
     create_key,
     data_of,
     give_up_west_and_central,
@@ -20,6 +21,8 @@ from disasters import (
     launch,
     log_of,
     lose,
+    name_custodians,
+    release,
     replace_disk,
     start_with_spare,
 )
@@ -184,16 +187,17 @@ def test_a_placement_goes_on_from_disks_that_the_directory_has_forgotten(federat
         assert insist(federation, "decrypt", *at(federation, node), stdin=late).stdout == b"late"
 
 
-@pytest.mark.usefixtures("ciphertext")
-@pytest.mark.parametrize("new", ["pay", "web"])
-def test_a_new_placement_does_not_remove_the_kept_replica_of_a_forgotten_one(federation, tmp_path, new):
-    def create(name, *options, check=True):
-        text = (federation.folder / "topology.yaml").read_text(encoding="utf-8")
-        (tmp_path / "more.yaml").write_text(f"{text}  {name}: {{jurisdictions: [EU]}}\n", encoding="utf-8")
-        federation.claviger("topology", "apply", str(tmp_path / "more.yaml"), *options, check=check)
+def add_placement(federation, name, *options, check=True):
+    text = (federation.folder / "topology.yaml").read_text(encoding="utf-8")
+    (federation.folder / "more.yaml").write_text(f"{text}  {name}: {{jurisdictions: [EU]}}\n", encoding="utf-8")
+    federation.claviger("topology", "apply", "more.yaml", *options, check=check)
 
+
+def forget_a_placement(federation, tmp_path):
+    """Leaves eu-north with the only replica of the placement pay. Returns what it logs of that at a start."""
     grow_back(federation, tmp_path)
-    create("pay")
+    add_placement(federation, "pay")
+    [group] = [row["group"] for row in federation.json("cluster", "status")["groups"] if row["name"] == "pay"]
     put_first_disk_back(federation, tmp_path)
     recover_from_west(federation, NORTH, CENTRAL)
     insist(federation, "placement", "recover", "eu", "--yes")
@@ -201,14 +205,93 @@ def test_a_new_placement_does_not_remove_the_kept_replica_of_a_forgotten_one(fed
     launch(federation, CENTRAL)
     bring_back_despite_the_refusal(federation, NORTH)
     await_voters(federation, "eu")
+    return f'kept for a recovery" raft.group={group}'
 
-    create(new, "--wait", "5", check=False)
 
-    wait_for("the replica is kept", lambda: "keeps a replica of pay" in log_of(federation, NORTH))
+def restart_north(federation):
+    """Returns a function that reads what the node has logged since."""
     federation.kill(NORTH)
     written = len(log_of(federation, NORTH))
     launch(federation, NORTH)
-    wait_for("it is still stored", lambda: 'kept for a recovery" raft.group=3' in log_of(federation, NORTH)[written:])
+    return lambda: log_of(federation, NORTH)[written:]
+
+
+@pytest.mark.usefixtures("ciphertext")
+def test_a_new_placement_works_beside_the_kept_replica_of_a_forgotten_one(federation, tmp_path):
+    kept = forget_a_placement(federation, tmp_path)
+
+    add_placement(federation, "web")
+
+    federation.allow(placement="web", tenant="acme", actions=["use", "manage"])
+    insist(federation, "key", "create", "web/acme/new")
+    insist(federation, "encrypt", "web/acme/new", *at(federation, NORTH), stdin=b"new")
+    log = restart_north(federation)
+    wait_for("the replica is still stored", lambda: kept in log())
+
+
+@pytest.mark.usefixtures("ciphertext")
+def test_a_forgotten_replica_outlasts_changes_of_a_new_placement_with_its_name(federation, tmp_path):
+    kept = forget_a_placement(federation, tmp_path)
+    add_placement(federation, "pay", "--wait", "5", check=False)
+    wait_for("the replica is kept", lambda: "keeps a replica of pay" in log_of(federation, NORTH))
+
+    federation.kill(NORTH)
+    insist(federation, "node", "rejoin", NORTH)
+    insist(federation, "node", "rejoin", NORTH, "--keep-stores")
+    launch(federation, NORTH)
+    insist(federation, "encrypt", KEY, *at(federation, NORTH), stdin=b"back")
+    await_voters(federation, "eu")
+
+    log = restart_north(federation)
+    wait_for("it is still kept", lambda: "keeps a replica of pay" in log())
+    assert kept in log()
+
+
+@pytest.mark.usefixtures("ciphertext")
+def test_a_restore_takes_the_backup_of_the_present_history_over_a_longer_abandoned_one(federation):
+    name_custodians(federation)
+    insist(federation, "key", "create", "eu/acme/known", *at(federation, WEST))
+    give_up_west_and_central(federation)
+    for _ in range(3):
+        # Each start of the only voter raises the term.
+        restart_north(federation)
+        insist(federation, "key", "rotate", KEY)
+    back_up(federation)
+    recover_from_west(federation, NORTH)
+    insist(federation, "placement", "recover", "eu", "--yes")
+    insist(federation, "key", "create", "eu/acme/late")
+    late = insist(federation, "encrypt", "eu/acme/late", stdin=b"late").stdout
+    back_up(federation)
+
+    federation.kill(WEST)
+    for node in (WEST, CENTRAL, NORTH):
+        shutil.rmtree(data_of(federation, node))
+    launch(federation, WEST, CENTRAL, NORTH)
+    insist(federation, "topology", "apply", "topology.yaml")
+    insist(federation, *release(federation, WEST), "--yes")
+
+    assert insist(federation, "decrypt", stdin=late).stdout == b"late"
+
+
+def test_a_kept_replica_that_is_behind_hands_over_the_only_copy_of_an_epoch_key(federation, ciphertext, tmp_path):
+    secrets = data_of(federation, NORTH) / "secrets"
+    shutil.copytree(secrets, tmp_path / "earlier")
+    insist(federation, "placement", "turnover", "eu", "--wait")
+    federation.kill(WEST)
+    insist(federation, "key", "create", "eu/acme/late", *at(federation, NORTH))
+    federation.kill(CENTRAL, NORTH)
+    # This stands for a holder that could not store the new key.
+    shutil.copytree(tmp_path / "earlier", secrets, dirs_exist_ok=True)
+    launch(federation, NORTH)
+    insist(federation, "placement", "recover", "--directory", "--yes")
+    await_refusal(federation, "no survivor has the key", "placement", "recover", "eu", "--yes")
+    launch(federation, WEST)
+    await_fence(federation, WEST)
+    insist(federation, "node", "rejoin", WEST, "--keep-stores")
+
+    insist(federation, "placement", "recover", "eu", "--yes")
+
+    assert insist(federation, "decrypt", *at(federation, NORTH), stdin=ciphertext).stdout == KEY.encode()
 
 
 def forget_a_move_to_the_spare_node(four, tmp_path):

@@ -31,6 +31,20 @@ package enum FenceFacts {
         try store.setFact(nil, for: key(replica))
     }
 
+    /// Readies a fenced store for its next incarnation. Replicas of placements stay fenced, and that of the directory
+    /// goes, since a working directory has made the offer. Each step may be repeated.
+    package static func prepareRejoin(of store: any NodeStore, directory: GroupID) throws(StorageError) {
+        for group in try store.groups().map(\.group) {
+            if group == directory {
+                try store.removeGroup(group)
+                try store.sweepNow()
+            } else {
+                try setAside(group, in: store)
+            }
+        }
+        try store.setFact(nil, for: PeerDiskRegistry.lineageKey)
+    }
+
     /// Keeps the store's replica of a group fenced, whatever becomes of the incarnation.
     package static func setAside(_ group: GroupID, in store: any NodeStore) throws(StorageError) {
         try store.setFact(

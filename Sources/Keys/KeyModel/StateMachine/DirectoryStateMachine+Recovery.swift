@@ -62,7 +62,9 @@ extension DirectoryStateMachine {
         if let rival = rival(of: claim, in: group, table: &table) {
             throw Refusal(.groupClaimed, .placement(group.placement), .name(rival.name))
         }
-        let term = max(claim.highestTerm, group.founder?.term ?? 0) + claimTermGap
+        // Logs and backups are ranked by their terms, and those of an abandoned lineage are not known here.
+        let abandonedTerms = record.lineage == record.firstLineage ? 0 : record.lineage
+        let term = max(claim.highestTerm, group.founder?.term ?? 0, abandonedTerms) + claimTermGap
         group.founder = DirectoryGroup.Founder(replica: claim.replica, term: term)
         table.put(group)
         fence(claim.lost, in: &table)
@@ -87,6 +89,8 @@ extension DirectoryStateMachine {
         if let problem = claim.reinstated?.problem { throw problem }
         var next = record
         next.revocations = try record.revocations(adding: claim.revocations)
+        // The lost entries may have created groups. A replica of one of them must never pass for a new group's.
+        next.nextGroup = max(record.nextGroup, UInt64(clamping: record.clock))
         if let node = claim.reinstated {
             table.put(node)
             // Clients compare incarnations within one lineage, and those of this one have gone back.

@@ -107,6 +107,9 @@ package enum EpochStep: Hashable, Sendable {
 }
 
 extension KeyView {
+    /// The check values of the epoch keys that every holder is to have.
+    package var neededCheckValues: [[UInt8]] { openEpochs.filter(\.isNeeded).map(\.keyCheckValue) }
+
     /// Whether the tenant keys are to be replaced, and the epoch for that is not active yet.
     package var awaitsNewTenantKeys: Bool {
         guard let current = epochStatus.current else { return false }

@@ -1,5 +1,6 @@
 import Audit
 import Cluster
+import KeyCrypto
 package import KeyModel
 import KeyReplication
 import Raft
@@ -27,6 +28,7 @@ package final class PlacementController: Sendable {
     ) {
         self.didWipe = didWipe
         GroupReport.serve(at: core)
+        NeededEpochKeys.serve(at: core)
         self.core = core
         self.observe = observe
         statuses = SharedStatuses(of: core.cluster)
@@ -76,13 +78,17 @@ package final class PlacementController: Sendable {
             try await wipeReplica(of: id)
             return .soon
         }
+        if let forgotten = forgottenReplica(beside: group) { throw Self.refusalToRemove(forgotten, for: group) }
         if let kept = core.placements[group.placement], kept.status.isFenced {
             preferences.withLock { $0[id] = nil }
             return try await removeIfSuperseded(kept, of: group)
         }
         let preference = Self.preference(of: placement, replicas: group.replicas, in: state)
         if group.holders.contains(own), core.placements[group.placement] == nil {
-            if core.cluster.publishedStatus(of: GroupID(id))?.isFenced == true { try await removeReplica(of: group) }
+            if core.cluster.publishedStatus(of: GroupID(id))?.isFenced == true {
+                // An earlier attempt to remove the kept replica has failed halfway.
+                return try await removeOnceLed(group)
+            }
             try await createReplica(group, placement: placement, preference: preference, in: state)
         }
         guard let runtime = core.placements[group.placement] else { return .settled }
@@ -190,8 +196,11 @@ package final class PlacementController: Sendable {
     private func wipeReplica(of id: UInt64) async throws(KMSError) {
         try await core.cluster.quorumRead(of: GroupID.directory)
         guard let group = core.directory.state.group(id), let departure = mustWipe(group) else { return }
-        if let runtime = core.placements[group.placement] { try await checkDispensable(runtime, of: group) }
-        try await removeReplica(of: group)
+        // Epoch keys are stored by the placement's name, so those here would be the forgotten replica's.
+        if forgottenReplica(beside: group) == nil {
+            if let runtime = core.placements[group.placement] { try await checkDispensable(runtime, of: group) }
+            try await removeReplica(of: group)
+        }
         let isGone = await core.cluster.inspect(GroupID(id)) { $0.isSwept && (try? $0.log(of: GroupID(id))) == nil }
         guard isGone else { return }
         if recorded.withLock({ $0[id] != departure }) {
@@ -211,20 +220,25 @@ package final class PlacementController: Sendable {
         }
     }
 
-    private func removeReplica(of group: DirectoryGroup) async throws(KMSError) {
-        // A recovered directory may have forgotten a placement, and given its group's number to another one.
-        if let other = core.placements.all.first(where: { $0.group.rawValue == group.id }),
-            other.name != group.placement
-        {
-            throw Self.refusalToRemove(other, for: group)
-        }
+    /// The replica of a placement that a recovered directory has forgotten, and that is in this group's way. It has the
+    /// same name, or after a recovery below feature level 5 the same number.
+    private func forgottenReplica(beside group: DirectoryGroup) -> PlacementRuntime? {
+        if let named = core.placements[group.placement] { return named.group.rawValue == group.id ? nil : named }
+        guard core.cluster.publishedStatus(of: GroupID(group.id)) != nil else { return nil }
+        return core.placements.all.first { $0.group.rawValue == group.id }
+    }
+
+    /// `spared` has the check values of the epoch keys that stay.
+    private func removeReplica(of group: DirectoryGroup, sparing spared: [[UInt8]] = []) async throws(KMSError) {
         if let runtime = core.placements[group.placement] {
             core.placements.remove(runtime.name)
             runtime.release()
             core.usage.forget(runtime.name)
         }
         do {
-            try core.materials.wipe(group.placement)
+            for key in core.materials.epochs.list(of: group.placement.rawValue) where !spared.contains(key.checkValue) {
+                try core.materials.wipe(group.placement, epoch: EpochNumber(key.id.epoch))
+            }
             if core.cluster.publishedStatus(of: GroupID(group.id)) != nil {
                 try await core.cluster.removeGroup(GroupID(group.id))
             }
@@ -247,18 +261,22 @@ package final class PlacementController: Sendable {
         -> NextPass
     {
         // A group that was never reassigned or recovered was created after this replica, and has none of its keys.
-        let isSameGroup = kept.group.rawValue == group.id && (group.version > 1 || group.founder != nil)
+        let isSameGroup = group.version > 1 || group.founder != nil
         // No recovery has compared the log of a node that the directory does not know as a holder.
         guard isSameGroup, group.involves(core.cluster.replica.node) else {
             throw Self.refusalToRemove(kept, for: group)
         }
+        return try await removeOnceLed(group)
+    }
+
+    private func removeOnceLed(_ group: DirectoryGroup) async throws(KMSError) -> NextPass {
         for replica in group.holders where replica != own {
-            guard await LogReport.ask(ReplicaID(replica), about: kept.group, from: core)?.isLeader == true,
-                kept.status.isFenced
+            guard let needed = await NeededEpochKeys.ask(ReplicaID(replica), about: group, from: core),
+                let status = core.cluster.publishedStatus(of: GroupID(group.id)), status.isFenced
             else { continue }
             try await record(
-                "fenced replica removed, which ended with entry \(kept.status.lastIndex.rawValue)", in: group.placement)
-            try await removeReplica(of: group)
+                "fenced replica removed, which ended with entry \(status.lastIndex.rawValue)", in: group.placement)
+            try await removeReplica(of: group, sparing: needed)
             return .soon
         }
         return .after(.seconds(1))

@@ -154,13 +154,9 @@ package final class KeyUnwrapper: Sendable {
         throw KMSError(.sealed, "this node has not received epoch key \(epoch) of placement \(runtime.name) yet")
     }
 
-    /// Removes one epoch key of a placement, or all, from disk and memory, and all that was opened with them.
-    package func wipe(_ placement: PlacementName, epoch: EpochNumber? = nil) throws(CryptoError) {
-        let held = epochs.list().filter {
-            $0.id.placement == placement.rawValue && $0.id.epoch == epoch?.rawValue ?? $0.id.epoch
-        }
-        guard !held.isEmpty else { return }
-        for listing in held { _ = try epochs.remove(placement: placement.rawValue, epoch: listing.id.epoch) }
+    /// Removes an epoch key from disk and memory, and all that was opened with it.
+    package func wipe(_ placement: PlacementName, epoch: EpochNumber) throws(CryptoError) {
+        guard try epochs.remove(placement: placement.rawValue, epoch: epoch.rawValue) else { return }
         tenants.withLock { $0 = $0.filter { $0.key.placement != placement } }
         // Versions are cached without their placement; those of others are opened again.
         versions.invalidateAll()

@@ -26,13 +26,13 @@ extension SimulatedFederation {
     func prepareDisaster() {
         disaster.dueAt = now + milliseconds(1000..<4000)
         makeBackups()
-        if plan.isDirectoryOnly { writeToEveryDirectory() }
+        if plan.hasLineages { writeToEveryDirectory() }
         if plan.faults.contains(.earlierDisks) { beginEarlierDisks() }
         if plan.faults.isSuperset(of: [.restores, .turnover]) { restoreKeysNowAndThen() }
     }
 
     func manageDisaster() {
-        if plan.isDirectoryOnly { storeLineages() }
+        if plan.hasLineages { storeLineages() }
         switch disaster.stage {
         case .ahead: if now >= disaster.dueAt { strike() }
         case .struck:
@@ -54,7 +54,7 @@ extension SimulatedFederation {
 
     /// Whether the group has a new history whose founder is its only member, or has brought others in.
     func worksAgain(_ group: GroupID) -> Bool {
-        guard let known = checker.groups[group], let start = known.start else { return false }
+        guard let known = checker.groups[group], let start = known.start, !known.isLost else { return false }
         return known.lastApplied.index > start.position.index
     }
 
@@ -88,7 +88,7 @@ extension SimulatedFederation {
 
     /// The first placement is the one whose keys are destroyed and turned over.
     private func chooseLostNodes() -> [Int] {
-        if plan.isDirectoryOnly { return chooseMajority(of: target.voters) }
+        if plan.hasLineages { return chooseMajority(of: target.voters) }
         let holders = plan.placements[random.draw(below: 2) * random.draw(below: plan.placements.count)].holders
         let losesAll =
             plan.faults.contains(.restores) && (!plan.faults.contains(.recoveries) || random.draw(below: 2) == 0)
@@ -104,7 +104,7 @@ extension SimulatedFederation {
 
     /// Whether every survivor has the feature level of claims and the epoch keys in use, and every placement a backup.
     private func isSurvivable(_ lost: [Int]) -> Bool {
-        if plan.isDirectoryOnly { return nodes.allSatisfy { $0.peerDisks.lineage != nil } }
+        if plan.hasLineages, nodes.contains(where: { $0.peerDisks.lineage == nil }) { return false }
         let survivors = nodes.filter { !lost.contains($0.number) }
         guard survivors.allSatisfy({ $0.directory.state.groups.count == plan.placements.count }) else { return false }
         guard survivors.allSatisfy(knowsNonVoters(at:)) else { return false }
@@ -130,7 +130,7 @@ extension SimulatedFederation {
 
     func lose(_ node: SimulatedNode, among lost: [Int], returningAt time: UInt64) {
         giveUp(node, among: lost)
-        let isNeeded = disaster.fencedRecovery?.source === node
+        let isNeeded = disaster.fencedRecovery?.needs(node) == true
         guard plan.faults.contains(.returningDisks), isNeeded || random.draw(below: 8) > 0 else {
             return disaster.losses.append(Disaster.Loss(node: node, returnsAt: nil, meetsAt: nil))
         }
@@ -152,7 +152,7 @@ extension SimulatedFederation {
             restart(node)
         }
         if let time = loss.meetsAt, now >= time { greetSurvivors(from: node) }
-        guard disaster.fencedRecovery?.source !== node else { return }
+        guard disaster.fencedRecovery?.needs(node) != true else { return }
         guard disaster.toRecover.allSatisfy(worksAgain), let entry = target.directory.node(UInt16(node.number)) else {
             return
         }

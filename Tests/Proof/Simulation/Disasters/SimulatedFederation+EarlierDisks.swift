@@ -10,6 +10,8 @@ extension SimulatedFederation {
     func beginEarlierDisks() {
         var earlierPlan = plan
         earlierPlan.faults.subtract(.lineages)
+        earlierPlan.placements = []
+        earlierPlan.clients = 0
         earlierPlan.luck = random.next()
         earlierPlan.trouble = 0
         let earlier = SimulatedFederation(plan: earlierPlan)

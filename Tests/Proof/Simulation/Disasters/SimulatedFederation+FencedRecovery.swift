@@ -20,8 +20,13 @@ final class FencedRecovery {
     let source: SimulatedNode
     let job = Disaster.Job(group: SimulationPlan.directory, principal: "spiffe://simulation/operator/ann")
     var stage = Stage.ahead
+    /// The holders that have yet to rejoin with their stores.
+    var returning: [SimulatedNode] = []
 
     init(from source: SimulatedNode) { self.source = source }
+
+    /// Whether the node's disk must not be replaced.
+    func needs(_ node: SimulatedNode) -> Bool { node === source || returning.contains { $0 === node } }
 
     /// What is still to be done, or nil.
     var pending: String? { stage == .recovered ? nil : "the directory is not recovered from \(source.name)" }
@@ -45,9 +50,9 @@ extension SimulatedFederation {
         switch recovery.stage {
         case .ahead:
             introduceNextDisk(of: recovery.source)
-            if recovery.source.hasStoredFence, random.draw(below: 20) == 0 { loseSurvivors(recovery) }
+            if recovery.source.hasStoredFence, random.draw(below: 40) == 0 { loseSurvivors(recovery) }
         case .recovering: if recovery.job.busyUntil <= now { continueFromSource(recovery) }
-        case .recovered: break
+        case .recovered: for node in recovery.returning { rejoinWithStores(node, in: recovery) }
         }
     }
 
@@ -65,6 +70,10 @@ extension SimulatedFederation {
         recovery.stage = .recovering
         recovery.job.busyUntil = now + Self.patienceOfRecovery
         disaster.losses = []
+        for placement in plan.placements {
+            checker.groups[placement.group]?.isLost = true
+            checker.groups[placement.group]?.wraps.isFollowed = false
+        }
         for node in nodes where node !== recovery.source { giveUp(node, among: []) }
     }
 
@@ -83,8 +92,9 @@ extension SimulatedFederation {
         let lost = node.directory.state.nodes(givenUpBy: node.replica.node)
         claim.lost = lost.map { GroupClaim.LostReplica(replica: $0.replica, nextStore: newStoreID()) }
         claim.reinstated = SimulatedManager.directoryNode(node)
+        let command = DirectoryCommand(.claimGroup(claim), header: SimulatedManager.header(at: node.clock.date(now)))
         var start = HistoryStart(
-            after: status.term, lastIndex: last.index, command: SimulatedManager.payload(.claimGroup(claim)))
+            after: status.term, lastIndex: last.index, command: DirectoryCommandCodec.encode(command))
         start.skipTerms(unknownTo: node.replica)
         record(.management, node, about: group, "go on alone, although fenced")
         if plan.faults.contains(.writeCrashes), random.draw(below: 3) == 0 {
@@ -97,7 +107,10 @@ extension SimulatedFederation {
     }
 
     private func liftFence(of node: SimulatedNode) {
-        guard (try? FenceFacts.lift(from: node.replica, in: node.disk)) != nil else {
+        do {
+            for placement in plan.placements { try FenceFacts.setAside(placement.group, in: node.disk) }
+            try FenceFacts.lift(from: node.replica, in: node.disk)
+        } catch {
             events.note(.crashUnderFence)
             return crash(node, drawCrashMode(), isSeen: true, restartAfter: 100_000_000)
         }
@@ -113,12 +126,23 @@ extension SimulatedFederation {
         recovery.stage = .recovered
         takeBack(recovery.source)
         observeDirectory()
+        checkGroupNumbersAreNew()
+        recovery.returning = nodes.filter {
+            $0 !== recovery.source && hasUsableStores($0) && random.draw(below: 2) == 0
+        }
         for node in nodes where node !== recovery.source {
             checker.require(
                 target.directory.node(UInt16(node.number))?.storeID != node.storeID, "I87",
                 "the directory still names the disk of \(node.name), which has an abandoned history")
             lose(node, among: [], returningAt: now + milliseconds(0..<3000))
         }
+    }
+
+    /// I88: the abandoned directory may have given away the numbers that follow those of the known groups.
+    private func checkGroupNumbersAreNew() {
+        let next = target.directory.cluster?.nextGroup ?? 0
+        let last = target.directory.groups.last?.id ?? SimulationPlan.directory.rawValue
+        checker.require(next > last + 1, "I88", "the recovered directory would give group number \(next) again")
     }
 
     /// I87: a node of the new lineage fences every disk that the recovery has given up, whatever its incarnation.

@@ -21,7 +21,7 @@ extension SimulatedFederation {
     func greetSurvivors(from node: SimulatedNode) {
         guard node.condition == .running, !node.isFenced else { return }
         for survivor in trusted {
-            if plan.isDirectoryOnly {
+            if plan.hasLineages {
                 checkIsNotFenced(survivor, by: node)
                 checkIsFenced(node, by: survivor)
             }

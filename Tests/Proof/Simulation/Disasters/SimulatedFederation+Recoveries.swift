@@ -16,6 +16,8 @@ extension SimulatedFederation {
         let node = hosts[random.draw(below: hosts.count)]
         if worksAgain(job.group) {
             if job.group != SimulationPlan.directory { advanceRestore(job, at: node) }
+        } else if disaster.fencedRecovery?.stage == .recovered, job.group != SimulationPlan.directory {
+            recoverFromKeptReplicas(job)
         } else if disaster.toRestore.contains(job.group) {
             found(job, at: node)
         } else {
@@ -45,7 +47,7 @@ extension SimulatedFederation {
         submit(payload, to: group, at: node, for: purpose)
     }
 
-    private func answers(_ peer: SimulatedNode, _ node: SimulatedNode) -> Bool {
+    func answers(_ peer: SimulatedNode, _ node: SimulatedNode) -> Bool {
         peer.condition == .running && !network.isCut(node.number, peer.number)
             && !network.isCut(peer.number, node.number)
     }
@@ -65,6 +67,12 @@ extension SimulatedFederation {
         let lost = (members.allVoters + nonVoters).filter { holder in !survivors.contains { $0.replica == holder } }
         guard !nonVoters.contains(node.replica) || hasKeysForRecovery(of: group, at: node) else { return }
         guard node.clock.local(now) >= quietSince + Self.patienceOfRecovery, !lost.isEmpty else { return }
+        recover(job, from: node, among: survivors, lost: lost)
+    }
+
+    func recover(_ job: Disaster.Job, from node: SimulatedNode, among survivors: [SimulatedNode], lost: [ReplicaID]) {
+        let group = job.group
+        let isNonVoter = manager.work[manager.place(of: group)].nonVoters.contains(node.number)
         let last = node.lastPosition(of: group)
         let highest = survivors.compactMap { $0.published(of: group)?.term }.max() ?? .zero
         var claim = GroupClaim(
@@ -80,7 +88,7 @@ extension SimulatedFederation {
         start.command = closing(job, at: node, from: last, lost: lost)
         self.claim(claim, for: job, at: node) { term in
             start.term = term
-            if nonVoters.contains(node.replica) { self.events.note(.recoveredFromNonVoter) }
+            if isNonVoter { self.events.note(.recoveredFromNonVoter) }
             self.goOnAlone(with: group, start, at: node)
         }
     }

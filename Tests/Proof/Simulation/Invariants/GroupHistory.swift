@@ -63,8 +63,10 @@ final class GroupHistory {
     /// By replica: the abandoned history that its log is of.
     var strays: [ReplicaID: GroupHistory] = [:]
     var services = [Service()]
-    /// Whether the placement is empty, or has only a part of a backup.
-    var awaitsBackup = false
+    /// The entries that emptied the placement, or completed the load of a backup.
+    var loads: [(index: LogIndex, isComplete: Bool)] = []
+    /// Whether every replica is lost or fenced, so that the group may go on from any of its histories.
+    var isLost = false
     /// Outcomes up to this index are of keys that were discarded since.
     var discardedThrough = LogIndex.zero
 
@@ -99,6 +101,9 @@ final class GroupHistory {
         steps = [(.zero, membership)]
     }
 
+    /// Whether the placement is empty, or has only a part of a backup.
+    var awaitsBackup: Bool { loads.last?.isComplete == false }
+
     /// Whether a restore has yet to come, or may still be abandoned.
     var mayLoseItsRows: Bool { !wraps.isFollowed || wraps.view.placement?.restoration != nil }
 
@@ -107,6 +112,7 @@ final class GroupHistory {
         leaveCopy(to: others)
         number += 1
         self.start = start
+        isLost = false
         let last = shared.index
         applied = applied.filter { $0.key <= last }
         outcomes = outcomes.filter { $0.key <= last }
@@ -119,7 +125,7 @@ final class GroupHistory {
         for payload in requests.keys where kept[payload] == nil { requests[payload] = .some(nil) }
         keys = [:]
         services = []
-        awaitsBackup = awaitsBackup || last == .zero
+        loads = last == .zero ? [(.zero, false)] : loads.filter { $0.index <= last }
         discardedThrough = min(discardedThrough, last)
         wraps.isFollowed = false
         wraps.view = KeyView()
@@ -146,6 +152,7 @@ final class GroupHistory {
         number = other.number
         start = other.start
         services = other.services
+        loads = other.loads
         applied = other.applied
         outcomes = other.outcomes
         digests = other.digests
@@ -203,6 +210,8 @@ final class GroupHistory {
 /// What is known of each group. Groups have small numbers here, and one is looked up at every message.
 struct GroupHistories {
     private var places: [GroupHistory?] = []
+
+    var all: [GroupHistory] { places.compactMap { $0 } }
 
     subscript(group: GroupID) -> GroupHistory? {
         let place = Int(group.rawValue)

@@ -30,11 +30,12 @@ extension SimulatedFederation {
         guard let kept = checker.groups[group], let applied = node.published(of: group)?.applied else { return }
         record(.local, node, about: group, "begins a history in term \(first.term.rawValue)")
         let others = nodes.filter { $0 !== node && ($0.isGivenUp || $0.lastPosition(of: group) != .zero) }
-        if node.isFenced { kept.goBack(toThatOf: node.replica, without: others.map(\.replica)) }
-        if let rival = kept.start?.founder, rival != node.replica {
+        if node.isFenced || kept.isLost { kept.goBack(toThatOf: node.replica, without: others.map(\.replica)) }
+        if let rival = kept.start?.founder, rival != node.replica, !kept.isLost {
             checker.fail("I37", "group \(group.rawValue): \(node.name) begins a history beside that of \(rival.label)")
         }
-        for survivor in nodes where !survivor.isGivenUp {
+        if kept.isLost { checkOutranksAbandonedHistories(first, of: group) }
+        for survivor in nodes where !survivor.isGivenUp && !survivor.keepsReplica(of: group) {
             let index = survivor.published(of: group)?.applied ?? .zero
             checker.require(
                 index < first.index, "I38",
@@ -53,7 +54,10 @@ extension SimulatedFederation {
     /// I37: a node that has heard of a recovery or a restore serves nobody from the abandoned history.
     func checkHistoryIsKept(_ group: GroupID, at node: SimulatedNode, _ deed: String) {
         guard checker.groups.isAbandoned(group, on: node.replica) else { return }
-        let hasHeard = node.hasStoredFence || node.directory.state.group(group.rawValue)?.founder != nil
+        let state = node.directory.state
+        // The founder in a directory of an abandoned lineage is that of an abandoned history.
+        let isOfPresentLineage = state.cluster?.lineage == target.directory.cluster?.lineage
+        let hasHeard = node.hasStoredFence || isOfPresentLineage && state.group(group.rawValue)?.founder != nil
         checker.require(
             !hasHeard, "I37",
             "group \(group.rawValue): \(node.name) has heard of the new history, and \(deed) in the abandoned one")
@@ -83,7 +87,7 @@ extension SimulatedFederation {
         switch step {
         case .finish:
             events.note(.backupRestored)
-            known.awaitsBackup = false
+            known.loads.append((index, isComplete: true))
         case .abandon:
             events.note(.restoreAbandoned)
             checker.require(
@@ -92,7 +96,7 @@ extension SimulatedFederation {
             if let last = known.services.indices.last, known.services[last].end == nil {
                 known.services[last].end = index
             }
-            known.awaitsBackup = true
+            known.loads.append((index, isComplete: false))
             known.discardedThrough = index
             known.keys = [:]
             known.wraps.isFollowed = false
@@ -113,7 +117,7 @@ extension SimulatedFederation {
             for part in parts { follow(restored: part, in: wraps) }
             return
         }
-        guard let start = known.start, view.position >= start.position, !known.awaitsBackup,
+        guard let start = known.start, view.position >= start.position, !known.awaitsBackup, !known.isLost,
             view.placement?.restoreRefusal == nil
         else { return }
         let keys = view.keys(limit: max(1, view.keyCount)).map(\.key).filter { $0.origin == nil }
@@ -151,10 +155,11 @@ extension InvariantChecker {
     /// Another lineage of the directory gives the replica's id to an empty disk.
     func forgetDisk(of replica: ReplicaID) {
         stores[replica] = nil
-        let known = groups[SimulationPlan.directory]
-        known?.strays[replica] = nil
-        known?.durableEnd[replica] = nil
-        known?.durableTerm[replica] = nil
+        for known in groups.all {
+            known.strays[replica] = nil
+            known.durableEnd[replica] = nil
+            known.durableTerm[replica] = nil
+        }
     }
 
     /// Whether this write makes a founder the only member, which is the one change that needs no overlapping quorums.

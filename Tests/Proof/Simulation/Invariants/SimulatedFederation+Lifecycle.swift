@@ -39,7 +39,8 @@ extension SimulatedFederation {
         let holders = view.holders.map { ReplicaID($0.replica) }
         if view.featureLevel >= FeatureLevel.keyLifecycle { history.holders.formUnion(holders) }
         // An abandoned history gives the same epoch numbers to other keys.
-        let surviving = nodes.filter { holders.contains($0.replica) && !($0.isGivenUp && known.start != nil) }
+        let surviving = nodes.filter { holders.contains($0.replica) || $0.replica == known.start?.founder }
+            .filter { !($0.isGivenUp && known.start != nil) }
             .compactMap { $0.epochKeys[group] }
             .reduce(into: SimulatedEpochStore()) { $0.merge($1) { first, _ in first } }
         let wrapper = SymbolicWrapper(history: history, view: view, store: surviving, maker: .none)

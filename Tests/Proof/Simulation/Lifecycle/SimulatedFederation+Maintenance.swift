@@ -42,7 +42,7 @@ final class SimulatedHolder {
 extension SimulatedFederation {
     func runMaintenance() {
         for node in nodes where node.condition == .running && !node.isFenced {
-            for holder in node.holders where holder.exists {
+            for holder in node.holders where holder.exists && !node.keepsReplica(of: holder.group) {
                 if holder.tried.isEmpty { takeEpochStep(at: holder) }
                 if !holder.isMaintainingKeys { maintainKeys(at: holder) }
                 maintainSchedules(at: holder)

@@ -81,6 +81,7 @@ extension SimulatedFederation {
         if let departure = row.departure(of: UInt16(node.number)), departure.state == .released {
             return wipe(group, at: node, departure)
         }
+        if node.keepsReplica(of: group) { return removeIfSuperseded(group, at: node) }
         guard node.place(of: group) != nil, let view = node.view(of: group) else {
             guard row.holders.contains(node.replica.rawValue) else { return }
             return create(
@@ -98,14 +99,18 @@ extension SimulatedFederation {
         if node.place(of: group) != nil {
             checkWipe(of: group, at: node)
             record(.management, node, about: group, "wipes its replica")
-            node.replicas.removeAll { $0.group == group }
-            node.holders.removeAll { $0.group == group }
-            turn(node, [.removeGroup(group) { _ in }])
+            removeReplica(of: group, at: node)
         } else if node.epochKeys.removeValue(forKey: group) == nil, node.disk.isSwept {
             let done = DirectoryCommand.Body.confirmWipe(
                 group: group.rawValue, node: departure.node, version: departure.version)
             perform(.tellDirectory(done), for: group, at: node)
         }
+    }
+
+    func removeReplica(of group: GroupID, at node: SimulatedNode) {
+        node.replicas.removeAll { $0.group == group }
+        node.holders.removeAll { $0.group == group }
+        turn(node, [.removeGroup(group) { _ in }])
     }
 
     // MARK: Steps

@@ -73,7 +73,7 @@ package struct Faults: OptionSet, Hashable, Sendable {
     package static let fencedRecoveries = Faults(rawValue: 1 << 39)
     /// The federation was set up anew, and disks of the earlier one connect to its nodes.
     package static let earlierDisks = Faults(rawValue: 1 << 40)
-    /// What gives the directory several lineages. No seed draws these, because they leave a run no placement.
+    /// What gives the directory several lineages. No seed draws these, because they switch most other faults off.
     package static let lineages: Faults = [.fencedRecoveries, .earlierDisks]
     /// The faults that stay on beside `lineages`.
     package static let withLineages: Faults = [

@@ -188,7 +188,7 @@ extension SimulatedFederation {
 
     func present(_ node: SimulatedNode) -> SimulatedProcess {
         if let known = node.present, known.process == node.process {
-            if !plan.isDirectoryOnly || known.hello.lineage == node.peerDisks.lineage { return known }
+            if !plan.hasLineages || known.hello.lineage == node.peerDisks.lineage { return known }
         }
         let new = SimulatedProcess(node)
         node.present = new
@@ -294,7 +294,7 @@ extension SimulatedFederation {
         if let refusal {
             if refusal.isFence, plan.hasDisaster { tell(peer, of: refusal, by: node) }
             // Among several lineages the judge may be the outdated one, and the peer connects again.
-            if plan.isDirectoryOnly { return false }
+            if plan.hasLineages { return false }
             if self.node(peer.number).process == peer.process, refusal.isForOtherDisk {
                 if !self.node(peer.number).isTurnedAway { events.note(.wipedTurnedAway) }
                 self.node(peer.number).isTurnedAway = true

@@ -146,8 +146,8 @@ package struct SimulationPlan: Hashable, Sendable {
 
     var hasDisaster: Bool { !faults.isDisjoint(with: [.recoveries, .restores]) }
 
-    /// Whether the run is about lineages, which only the directory has.
-    var isDirectoryOnly: Bool { placements.isEmpty }
+    /// Whether the run is about lineages. Only such runs can be without a placement.
+    var hasLineages: Bool { faults.contains(.fencedRecoveries) || placements.isEmpty }
 
     /// The date of the directory's first entry, which becomes its first lineage.
     var setupDate: Int64 { faults.contains(.earlierDisks) ? 1000 : 1 }
@@ -196,6 +196,14 @@ package struct SimulationPlan: Hashable, Sendable {
         plan.nodes = max(nodes, 3)
         plan.placements = []
         plan.clients = 0
+        if faults.contains(.fencedRecoveries), var placement = placements.first {
+            // On the directory's voters it loses its majority with the directory, and the fenced node has a replica.
+            placement.group = GroupID(2)
+            placement.holders = Array(1...SimulatedManager.directoryVoters(of: plan.nodes))
+            placement.jurisdictions = Set(regions.map(\.jurisdiction)).sorted()
+            plan.placements = [placement]
+            plan.clients = min(clients, 2)
+        }
         plan.faults.formIntersection([.lineages, .withLineages])
         plan.faults.formUnion([.recoveries, .returningDisks])
         plan.pace = max(pace, 500_000_000)

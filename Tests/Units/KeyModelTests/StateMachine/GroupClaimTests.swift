@@ -76,6 +76,24 @@ struct GroupClaimTests {
         #expect(directory.table.group(2)?.version == directory.table.cluster()?.lineage)
     }
 
+    @Test("A recovered directory numbers its groups from its date, and after a fenced claimant their terms too")
+    mutating func numbersAfterRecovery() throws {
+        let date: Int64 = 1_800_000_000_000
+        var record = try #require(directory.table.cluster())
+        record.clock = date
+        directory.table.setCluster(record)
+        var claim = Self.claim(by: 3, of: GroupClaim.directory, lost: [1, 2])
+        _ = directory.apply(.claimGroup(claim))
+        _ = directory.apply(.claimGroup(Self.claim(by: 3, lastTerm: 4)))
+        #expect(directory.table.cluster()?.nextGroup == UInt64(date))
+        #expect(directory.table.group(2)?.founder?.term == 1004)
+
+        claim.reinstated = DirectoryTests.node(3)
+        _ = directory.apply(.claimGroup(claim))
+        _ = directory.apply(.claimGroup(Self.claim(by: 3, lastTerm: 4)))
+        #expect(directory.table.group(2)?.founder?.term == UInt64(date) + 1000)
+    }
+
     @Test("A restore adds revocations, removes none, and never gives up a store that a node has")
     mutating func revocations() {
         _ = directory.apply(.revoke(subject: "spiffe://d/late", reason: "", after: ""))

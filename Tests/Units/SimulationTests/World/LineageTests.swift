@@ -6,7 +6,13 @@ import Testing
 struct LineageTests {
     /// What each fault must bring about.
     static let kinds: [(faults: Faults, events: [RareEvent])] = [
-        (.fencedRecoveries, [.recoveredFromFenced, .crashUnderFence, .promotedLearnerFenced, .incarnationReused]),
+        (
+            .fencedRecoveries,
+            [
+                .recoveredFromFenced, .crashUnderFence, .promotedLearnerFenced, .incarnationReused,
+                .incarnationPassed, .placementRecoveredFromFenced, .recoveredFromKeptStores, .keptReplicaRemoved,
+            ]
+        ),
         (.earlierDisks, [.earlierDiskTurnedAway, .earlierDiskFenced, .earlierDiskMetEmptyDisk]),
         (.lineages, [.recoveredFromFenced, .earlierDiskFenced]),
     ]
