@@ -12,6 +12,8 @@ WEST = "eu-west"
 CENTRAL = "eu-central"
 NORTH = "eu-north"
 SPARE = "spare"
+LEARNERS = ("us-4", "us-5", "us-6")
+US = "  us: {jurisdictions: [US], replicas: 3, survive: node}\n"
 KEY = "eu/acme/orders"
 APP = f"spiffe://{TRUST_DOMAIN}/workload/app"
 
@@ -144,3 +146,26 @@ def replace_disk(federation: Federation, node: str) -> None:
     wait_for(f"{node} is ready", lambda: federation.states()[node] == "running")
     await_voters(federation, "directory")
     await_voters(federation, "eu")
+
+
+def start_with_learners(start_federation: Callable[[Path], Federation], tmp_path: Path, placements: str) -> Federation:
+    """Adds three nodes in the US, which have no vote in the directory, and these lines of placements."""
+    nodes = "".join(
+        f"  - {{name: us-{n}, number: {n}, region: us, host: 127.0.0.1, "
+        f"peerPort: 740{n}, apiPort: 750{n}, metricsPort: 760{n}}}\n"
+        for n in (4, 5, 6)
+    )
+    text = (ROOT / "topology/three.yaml").read_text(encoding="utf-8")
+    text = text.replace("regions:\n", "regions:\n  us: {cloud: aws, jurisdictions: [US]}\n")
+    text = text.replace("\ndirectory:", f"{nodes}\ndirectory:")
+    (tmp_path / "six.yaml").write_text(text + placements, encoding="utf-8")
+    return start_federation(tmp_path / "six.yaml")
+
+
+def rejoin_with_stores(federation: Federation, *nodes: str, asking: str | None = None) -> None:
+    """Fences stopped nodes, and starts them as a later incarnation. The node that is asked must know their disks."""
+    options = at(federation, asking) if asking else []
+    for node in nodes:
+        insist(federation, "node", "rejoin", node)
+        insist(federation, "node", "rejoin", node, "--keep-stores", *options)
+    launch(federation, *nodes)

@@ -126,6 +126,8 @@ extension KMSError {
         case laterHistoryExists(thanAt: String)
         /// An abandoned directory gave the node's incarnation, or a higher one, to another disk.
         case incarnationReused(node: String)
+        /// A recovered directory has forgotten the placement, or a move of it.
+        case placementForgotten(String)
         /// A node is coming back with its stores.
         case nodeReturning
         /// No survivor has an epoch key that the placement needs.
@@ -170,7 +172,8 @@ extension KMSError.Reason {
             .auditRetained, .auditRetentionUnknown, .noCustodians, .placementNotOpen, .placementNotEmpty,
             .restoreUnfinished, .restoreIncomplete, .restoreOptionsDropped, .replacementDropsRedo, .survivorExists,
             .backupRevokesQuorum, .directoryWithoutQuorum, .recoveryNotNeeded, .recoveryTooEarly,
-            .recoverySourceNotFenced, .laterHistoryExists, .incarnationReused, .nodeReturning, .fencingIncomplete,
+            .recoverySourceNotFenced, .laterHistoryExists, .incarnationReused, .placementForgotten, .nodeReturning,
+            .fencingIncomplete,
             .mountClosed:
             .invalidKeyState
         case .wrongPurpose, .subjectIsAuthority: .invalidRequest

@@ -66,8 +66,14 @@ package final class FederationService: Sendable {
                 commit: status.commit.rawValue, applied: status.applied.rawValue, members: replicas,
                 freshnessMilliseconds: freshness.map { UInt64(max(0, $0 / .milliseconds(1))) }, stopped: status.stopped,
                 featureLevel: self.featureLevel(of: status.group.rawValue, in: state), isFenced: status.isFenced,
-                lastTerm: status.lastTerm.rawValue, lastIndex: status.lastIndex.rawValue)
+                lastTerm: status.lastTerm.rawValue, lastIndex: status.lastIndex.rawValue,
+                forgottenPlacement: self.forgottenPlacement(of: status.group, in: state))
         }
+    }
+
+    private func forgottenPlacement(of group: GroupID, in state: DirectoryState) -> String {
+        guard state.group(group.rawValue) == nil else { return "" }
+        return core.placements.all.first { $0.group == group }?.name.rawValue ?? ""
     }
 
     private func featureLevel(of group: UInt64, in state: DirectoryState) -> UInt32 {
@@ -253,4 +259,6 @@ package struct GroupCondition: Hashable, Sendable {
     /// Where the log of this replica ends.
     package var lastTerm: UInt64 = 0
     package var lastIndex: UInt64 = 0
+    /// The name that the replica has for its placement, if the directory does not know the group.
+    package var forgottenPlacement = ""
 }

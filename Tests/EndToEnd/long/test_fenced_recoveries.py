@@ -6,8 +6,10 @@ import pytest
 from disasters import (
     CENTRAL,
     KEY,
+    LEARNERS,
     NORTH,
     SPARE,
+    US,
     WEST,
     at,
     await_fence,
@@ -22,12 +24,14 @@ from disasters import (
     log_of,
     lose,
     name_custodians,
+    rejoin_with_stores,
     release,
     replace_disk,
+    start_with_learners,
     start_with_spare,
 )
 
-from local_federation import ROOT, wait_for
+from local_federation import wait_for
 
 
 @pytest.fixture
@@ -113,15 +117,6 @@ def bring_back(federation, *nodes):
         insist(federation, "node", "rejoin", node, "--keep-stores", *at(federation, WEST)[:-1])
 
 
-def bring_back_despite_the_refusal(federation, node):
-    launch(federation, node)
-    await_fence(federation, node)
-    await_refusal(federation, f"--from-fenced {node}", "node", "rejoin", node, "--keep-stores")
-    federation.kill(node)
-    insist(federation, "node", "rejoin", node, "--keep-stores")
-    launch(federation, node)
-
-
 def test_a_disk_that_joined_the_abandoned_history_is_fenced_and_fences_nobody(federation, ciphertext, tmp_path):
     grow_back(federation, tmp_path)
     put_first_disk_back(federation, tmp_path)
@@ -135,26 +130,15 @@ def test_a_disk_that_joined_the_abandoned_history_is_fenced_and_fences_nobody(fe
 
 
 def test_a_placement_on_learners_alone_outlives_a_recovery_from_a_fenced_node(start_federation, tmp_path):
-    learners = ["us-4", "us-5", "us-6"]
-    nodes = "".join(
-        f"  - {{name: us-{n}, number: {n}, region: us, host: 127.0.0.1, "
-        f"peerPort: 740{n}, apiPort: 750{n}, metricsPort: 760{n}}}\n"
-        for n in (4, 5, 6)
-    )
-    text = (ROOT / "topology/three.yaml").read_text(encoding="utf-8")
-    text = text.replace("regions:\n", "regions:\n  us: {cloud: aws, jurisdictions: [US]}\n")
-    text = text.replace("\ndirectory:", f"{nodes}\ndirectory:")
-    text += "  us: {jurisdictions: [US], replicas: 3, survive: node}\n"
-    (tmp_path / "six.yaml").write_text(text, encoding="utf-8")
-    federation = start_federation(tmp_path / "six.yaml")
+    federation = start_with_learners(start_federation, tmp_path, US)
     federation.allow(placement="us", tenant="acme", actions=["use", "manage"])
     federation.kill(WEST, CENTRAL)
     insist(federation, "placement", "recover", "--directory", "--yes")
     insist(federation, "key", "create", "us/acme/late")
     sealed = insist(federation, "encrypt", "us/acme/late", stdin=b"late").stdout
-    recover_from_west(federation, NORTH, *learners)
+    recover_from_west(federation, NORTH, *LEARNERS)
 
-    bring_back(federation, *learners)
+    bring_back(federation, *LEARNERS)
     insist(federation, "placement", "recover", "us", "--yes")
 
     await_voters(federation, "us")
@@ -177,9 +161,7 @@ def test_a_placement_goes_on_from_disks_that_the_directory_has_forgotten(federat
     await_refusal(federation, f"rejoin {WEST} --keep-stores`, and start it", "placement", "recover", "eu", "--yes")
 
     federation.kill(WEST)
-    insist(federation, "node", "rejoin", WEST)
-    insist(federation, "node", "rejoin", WEST, "--keep-stores")
-    launch(federation, WEST)
+    rejoin_with_stores(federation, WEST)
     insist(federation, "placement", "recover", "eu", "--yes")
 
     await_voters(federation, "eu")
@@ -203,7 +185,7 @@ def forget_a_placement(federation, tmp_path):
     insist(federation, "placement", "recover", "eu", "--yes")
     shutil.rmtree(data_of(federation, CENTRAL))
     launch(federation, CENTRAL)
-    bring_back_despite_the_refusal(federation, NORTH)
+    bring_back(federation, NORTH)
     await_voters(federation, "eu")
     return f'kept for a recovery" raft.group={group}'
 
@@ -236,9 +218,7 @@ def test_a_forgotten_replica_outlasts_changes_of_a_new_placement_with_its_name(f
     wait_for("the replica is kept", lambda: "keeps a replica of pay" in log_of(federation, NORTH))
 
     federation.kill(NORTH)
-    insist(federation, "node", "rejoin", NORTH)
-    insist(federation, "node", "rejoin", NORTH, "--keep-stores")
-    launch(federation, NORTH)
+    rejoin_with_stores(federation, NORTH)
     insist(federation, "encrypt", KEY, *at(federation, NORTH), stdin=b"back")
     await_voters(federation, "eu")
 
@@ -306,12 +286,23 @@ def forget_a_move_to_the_spare_node(four, tmp_path):
 
 
 def test_a_forgotten_holder_is_neither_overlooked_nor_wiped(four, tmp_path):
-    forget_a_move_to_the_spare_node(four, tmp_path)
+    late = forget_a_move_to_the_spare_node(four, tmp_path)
 
     bring_back(four, SPARE)
 
     wait_for("the replica is kept", lambda: "keeps a replica of eu" in log_of(four, SPARE))
-    await_refusal(four, f"node {SPARE} has later writes", "placement", "recover", "eu", "--yes")
+    await_refusal(four, "`claviger placement adopt eu` first", "placement", "recover", "eu", "--yes")
+    assert SPARE in four.json("placement", "adopt", "eu", "--yes")["voters"]
+    await_refusal(four, "there is nothing to adopt", "placement", "adopt", "eu", "--yes")
+    shutil.rmtree(data_of(four, CENTRAL))
+    shutil.rmtree(data_of(four, NORTH))
+    launch(four, CENTRAL, NORTH)
+    await_voters(four, "directory")
+    four.kill(WEST)
+    rejoin_with_stores(four, WEST)
+    insist(four, "placement", "recover", "eu", "--yes")
+    await_voters(four, "eu")
+    assert insist(four, "decrypt", *at(four, WEST), stdin=late).stdout == b"late"
 
 
 def test_the_federation_goes_on_from_a_forgotten_holder(four, tmp_path):

@@ -45,6 +45,12 @@ extension Diagnosis {
             }
             add(finding)
         }
+        for name in advice.forgottenPlacements(at: node) {
+            add(
+                .warning, .node, node.name, "has a replica of \(name) that the directory does not know",
+                advice: "if the directory was recovered, keep this disk, and run 'claviger placement adopt \(name)'",
+                placement: name)
+        }
         guard node.report == nil else { return }
         let untold = "seals, audit log, exporters, restores and backups"
         guard node.facts.host == nil else {

@@ -38,6 +38,15 @@ struct RecoveryAdvice {
         return "\(start)\(disk). If the node is permanently lost, run: claviger node \(change) --abandon \(node.name)"
     }
 
+    /// The placements of which the node has rows, in groups that the directory does not know.
+    func forgottenPlacements(at node: FederationHealth.Node) -> [String] {
+        guard node.facts.standing == .member || node.isFenced && node.facts.standing.mayReturnWithStores else {
+            return []
+        }
+        let unknown = node.facts.replicas.filter { replica in !groups.contains { $0.group.id == replica.group } }
+        return unknown.filter { !$0.placement.isEmpty && $0.applied > 0 }.map(\.placement)
+    }
+
     /// For a node that is fenced or turned away; nil for others.
     func advice(forExcluded node: FederationHealth.Node) -> String? {
         guard node.isFenced || node.facts.standing == .turnedAway else { return nil }
@@ -47,6 +56,9 @@ struct RecoveryAdvice {
             return
                 "if the node's former disk still exists, start the node with that disk; otherwise, \(first)run "
                 + "'\(rejoin)'"
+        }
+        if let forgotten = forgottenPlacements(at: node).first {
+            return "keep its disk: \(forgotten) may need it; \(first)run '\(rejoin) --keep-stores'"
         }
         guard let names = groupsInNeed(of: node) else {
             return

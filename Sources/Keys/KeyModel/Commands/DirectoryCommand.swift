@@ -54,6 +54,8 @@ package struct DirectoryCommand: Hashable, Sendable {
 
         /// Decides who founds or recovers a group. From feature level `safeRestores` on, as what follows.
         case claimGroup(GroupClaim)
+        /// Takes back a placement or a move that a recovery has lost.
+        case adoptGroup(GroupAdoption)
         /// Adds the revocations of a backup, and turns the stores away that nodes had then and have no longer.
         case restoreFederation(revocations: [Revocation], lostStores: [[UInt8]])
         /// Installs one policy of a backup into a directory that had none.

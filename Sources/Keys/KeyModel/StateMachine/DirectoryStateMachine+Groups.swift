@@ -50,13 +50,13 @@ extension DirectoryStateMachine {
         return .group(group)
     }
 
-    private static func nextVersion(of group: DirectoryGroup) throws(Refusal) -> UInt64 {
+    static func nextVersion(of group: DirectoryGroup) throws(Refusal) -> UInt64 {
         guard group.version < .max else { throw Refusal(.groupVersionExhausted) }
         return group.version + 1
     }
 
     /// Notes who leaves. A released node may be wiping at this moment, so it cannot come back before it is done.
-    private static func beginChange(of group: inout DirectoryGroup, to replicas: [UInt64]) throws(Refusal) {
+    static func beginChange(of group: inout DirectoryGroup, to replicas: [UInt64]) throws(Refusal) {
         guard !group.replicas.isEmpty else {
             throw Refusal(.placementBeingRemoved, .placement(group.placement))
         }
@@ -140,13 +140,20 @@ extension DirectoryStateMachine {
         return .accepted
     }
 
-    /// The voters must be on different nodes that may hold the placement, and no cloud may hold too many.
     private static func check<Table: DirectoryTable>(
         _ replicas: [UInt64], placement name: PlacementName, in table: inout Table, _ enforcement: PlacementEnforcement
     ) throws(Refusal) -> Placement {
         guard let placement = table.placement(name) else {
             throw Refusal(.noSuchPlacement, .placement(name))
         }
+        try check(replicas, against: placement, in: &table, enforcement)
+        return placement
+    }
+
+    /// The voters must be on different nodes that may hold the placement, and no cloud may hold too many.
+    static func check<Table: DirectoryTable>(
+        _ replicas: [UInt64], against placement: Placement, in table: inout Table, _ enforcement: PlacementEnforcement
+    ) throws(Refusal) {
         guard (1...KeyStateMachine.maximumHolders).contains(replicas.count) else {
             throw Refusal(.replicaCount, .count(KeyStateMachine.maximumHolders))
         }
@@ -158,11 +165,10 @@ extension DirectoryStateMachine {
         if placement.survive.covers(.cloud), let problem = table.layout().problem(assigning: replicas, to: placement) {
             throw problem
         }
-        return placement
     }
 
     /// Every replica must be a node's present incarnation, in a region that the placement permits.
-    private static func checkNodes<Table: DirectoryTable>(
+    static func checkNodes<Table: DirectoryTable>(
         _ replicas: [UInt64], for placement: Placement, in table: inout Table, _ enforcement: PlacementEnforcement
     ) throws(Refusal) {
         for replica in replicas {

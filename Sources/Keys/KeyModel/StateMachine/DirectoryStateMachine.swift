@@ -70,6 +70,7 @@ package enum DirectoryStateMachine {
         case .abandonNode(let number): return abandon(number, in: &table)
         case .removePlacement(let name, let id): return try removePlacement(name, group: id, in: &table)
         case .claimGroup(let request): return try claim(request, record: record, in: &table)
+        case .adoptGroup(let adoption): return try adopt(adoption, record: record, in: &table, enforcement)
         case .restoreFederation(let revocations, let stores):
             return try restore(revocations: revocations, lostStores: stores, record: record, in: &table)
         case .restorePolicy(let policy, let backup, let isLast):
@@ -185,7 +186,7 @@ extension DirectoryCommand.Body {
         switch self {
         case .announceNode, .assignEndpoints, .setVoters, .settleGroup, .confirmWipe, .abandonNode, .removePlacement:
             FeatureLevel.reconfiguration
-        case .claimGroup, .restoreFederation, .restorePolicy: FeatureLevel.safeRestores
+        case .claimGroup, .adoptGroup, .restoreFederation, .restorePolicy: FeatureLevel.safeRestores
         case .setGroupHolders: FeatureLevel.nonVoters
         default: nil
         }

@@ -62,6 +62,7 @@ extension DirectoryCommand.Body {
                 revocations: row.revocations.map(Revocation.init(_:)), lostStores: row.lostStores.map { [UInt8]($0) })
         case .restorePolicy(let row):
             self = .restorePolicy(try Policy(row.policy), backup: row.backup, isLast: row.last)
+        case .adoptGroup(let row): self = .adoptGroup(try GroupAdoption(row))
         case .setGroupHolders(let row):
             self = .setGroupHolders(id: row.id, voters: row.voters, nonVoters: row.nonVoters)
         }
@@ -141,6 +142,7 @@ extension DirectoryCommand.Body {
             row.backup = backup
             row.last = isLast
             return .restorePolicy(row)
+        case .adoptGroup(let adoption): return .adoptGroup(adoption.proto)
         case .setGroupHolders(let id, let voters, let nonVoters):
             var row = ProtoDirectoryCommandRow.SetGroupHolders()
             row.id = id
@@ -148,5 +150,22 @@ extension DirectoryCommand.Body {
             row.nonVoters = nonVoters
             return .setGroupHolders(row)
         }
+    }
+}
+
+extension GroupAdoption {
+    fileprivate init(_ row: ProtoDirectoryCommandRow.AdoptGroup) throws(CodecError) {
+        self.init(
+            rule: try Placement(row.rule), group: try DirectoryGroup(row.group), lastTerm: row.lastTerm,
+            displaced: row.displaced)
+    }
+
+    fileprivate var proto: ProtoDirectoryCommandRow.AdoptGroup {
+        var row = ProtoDirectoryCommandRow.AdoptGroup()
+        row.rule = rule.proto
+        row.group = group.proto
+        row.lastTerm = lastTerm
+        row.displaced = displaced
+        return row
     }
 }

@@ -3470,6 +3470,14 @@ package nonisolated struct ProtoDirectoryCommandRow: @unchecked Sendable {
     set {_uniqueStorage()._body = .setGroupHolders(newValue)}
   }
 
+  package var adoptGroup: ProtoDirectoryCommandRow.AdoptGroup {
+    get {
+      if case .adoptGroup(let v)? = _storage._body {return v}
+      return ProtoDirectoryCommandRow.AdoptGroup()
+    }
+    set {_uniqueStorage()._body = .adoptGroup(newValue)}
+  }
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package nonisolated enum OneOf_Body: Equatable, Sendable {
@@ -3501,6 +3509,7 @@ package nonisolated struct ProtoDirectoryCommandRow: @unchecked Sendable {
     case restoreFederation(ProtoDirectoryCommandRow.RestoreFederation)
     case restorePolicy(ProtoDirectoryCommandRow.RestorePolicy)
     case setGroupHolders(ProtoDirectoryCommandRow.SetGroupHolders)
+    case adoptGroup(ProtoDirectoryCommandRow.AdoptGroup)
 
   }
 
@@ -3534,6 +3543,46 @@ package nonisolated struct ProtoDirectoryCommandRow: @unchecked Sendable {
     package var unknownFields = SwiftProtobuf.UnknownStorage()
 
     package init() {}
+  }
+
+  package nonisolated struct AdoptGroup: @unchecked Sendable {
+    // SwiftProtobuf.Message conformance is added in an extension below. See the
+    // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+    // methods supported on all messages.
+
+    package var rule: ProtoPlacementRow {
+      get {_storage._rule ?? ProtoPlacementRow()}
+      set {_uniqueStorage()._rule = newValue}
+    }
+    /// Returns true if `rule` has been explicitly set.
+    package var hasRule: Bool {_storage._rule != nil}
+    /// Clears the value of `rule`. Subsequent reads from it will return its default value.
+    package mutating func clearRule() {_uniqueStorage()._rule = nil}
+
+    package var group: ProtoGroupRow {
+      get {_storage._group ?? ProtoGroupRow()}
+      set {_uniqueStorage()._group = newValue}
+    }
+    /// Returns true if `group` has been explicitly set.
+    package var hasGroup: Bool {_storage._group != nil}
+    /// Clears the value of `group`. Subsequent reads from it will return its default value.
+    package mutating func clearGroup() {_uniqueStorage()._group = nil}
+
+    package var lastTerm: UInt64 {
+      get {_storage._lastTerm}
+      set {_uniqueStorage()._lastTerm = newValue}
+    }
+
+    package var displaced: UInt64 {
+      get {_storage._displaced}
+      set {_uniqueStorage()._displaced = newValue}
+    }
+
+    package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+    package init() {}
+
+    fileprivate var _storage = _StorageClass.defaultInstance
   }
 
   package nonisolated struct SetGroupHolders: Sendable {
@@ -9334,7 +9383,7 @@ nonisolated extension ProtoClusterRow: SwiftProtobuf.Message, SwiftProtobuf._Mes
 
 nonisolated extension ProtoDirectoryCommandRow: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".DirectoryCommandRow"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}header\0\u{1}bootstrap\0\u{3}register_node\0\u{3}renew_node\0\u{3}put_region\0\u{3}put_placement\0\u{3}put_group\0\u{3}set_group_replicas\0\u{3}remove_node\0\u{3}raise_feature_level\0\u{3}set_operators\0\u{3}put_policy\0\u{3}delete_policy\0\u{3}announce_node\0\u{3}assign_endpoints\0\u{3}set_voters\0\u{3}settle_group\0\u{3}confirm_wipe\0\u{3}abandon_node\0\u{3}remove_placement\0\u{2}\u{14}revoke\0\u{1}unrevoke\0\u{3}claim_group\0\u{3}restore_federation\0\u{3}restore_policy\0\u{3}set_group_holders\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}header\0\u{1}bootstrap\0\u{3}register_node\0\u{3}renew_node\0\u{3}put_region\0\u{3}put_placement\0\u{3}put_group\0\u{3}set_group_replicas\0\u{3}remove_node\0\u{3}raise_feature_level\0\u{3}set_operators\0\u{3}put_policy\0\u{3}delete_policy\0\u{3}announce_node\0\u{3}assign_endpoints\0\u{3}set_voters\0\u{3}settle_group\0\u{3}confirm_wipe\0\u{3}abandon_node\0\u{3}remove_placement\0\u{2}\u{14}revoke\0\u{1}unrevoke\0\u{3}claim_group\0\u{3}restore_federation\0\u{3}restore_policy\0\u{3}set_group_holders\0\u{3}adopt_group\0")
 
   fileprivate class _StorageClass {
     var _header: ProtoHeaderRow? = nil
@@ -9670,6 +9719,19 @@ nonisolated extension ProtoDirectoryCommandRow: SwiftProtobuf.Message, SwiftProt
             _storage._body = .setGroupHolders(v)
           }
         }()
+        case 46: try {
+          var v: ProtoDirectoryCommandRow.AdoptGroup?
+          var hadOneofValue = false
+          if let current = _storage._body {
+            hadOneofValue = true
+            if case .adoptGroup(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._body = .adoptGroup(v)
+          }
+        }()
         default: break
         }
       }
@@ -9786,6 +9848,10 @@ nonisolated extension ProtoDirectoryCommandRow: SwiftProtobuf.Message, SwiftProt
         guard case .setGroupHolders(let v)? = _storage._body else { preconditionFailure() }
         try visitor.visitSingularMessageField(value: v, fieldNumber: 45)
       }()
+      case .adoptGroup?: try {
+        guard case .adoptGroup(let v)? = _storage._body else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 46)
+      }()
       case nil: break
       }
     }
@@ -9883,6 +9949,97 @@ nonisolated extension ProtoDirectoryCommandRow.SetGroupReplicas: SwiftProtobuf.M
   package static func ==(lhs: ProtoDirectoryCommandRow.SetGroupReplicas, rhs: ProtoDirectoryCommandRow.SetGroupReplicas) -> Bool {
     if lhs.id != rhs.id {return false}
     if lhs.replicas != rhs.replicas {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension ProtoDirectoryCommandRow.AdoptGroup: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = ProtoDirectoryCommandRow.protoMessageName + ".AdoptGroup"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}rule\0\u{1}group\0\u{3}last_term\0\u{1}displaced\0")
+
+  fileprivate class _StorageClass {
+    var _rule: ProtoPlacementRow? = nil
+    var _group: ProtoGroupRow? = nil
+    var _lastTerm: UInt64 = 0
+    var _displaced: UInt64 = 0
+
+      // This property is used as the initial default value for new instances of the type.
+      // The type itself is protecting the reference to its storage via CoW semantics.
+      // This will force a copy to be made of this reference when the first mutation occurs;
+      // hence, it is safe to mark this as `nonisolated(unsafe)`.
+      static nonisolated(unsafe) let defaultInstance = _StorageClass()
+
+    private init() {}
+
+    init(copying source: _StorageClass) {
+      _rule = source._rule
+      _group = source._group
+      _lastTerm = source._lastTerm
+      _displaced = source._displaced
+    }
+  }
+
+  fileprivate mutating func _uniqueStorage() -> _StorageClass {
+    if !isKnownUniquelyReferenced(&_storage) {
+      _storage = _StorageClass(copying: _storage)
+    }
+    return _storage
+  }
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    _ = _uniqueStorage()
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      while let fieldNumber = try decoder.nextFieldNumber() {
+        // The use of inline closures is to circumvent an issue where the compiler
+        // allocates stack space for every case branch when no optimizations are
+        // enabled. https://github.com/apple/swift-protobuf/issues/1034
+        switch fieldNumber {
+        case 1: try { try decoder.decodeSingularMessageField(value: &_storage._rule) }()
+        case 2: try { try decoder.decodeSingularMessageField(value: &_storage._group) }()
+        case 3: try { try decoder.decodeSingularUInt64Field(value: &_storage._lastTerm) }()
+        case 4: try { try decoder.decodeSingularUInt64Field(value: &_storage._displaced) }()
+        default: break
+        }
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every if/case branch local when no optimizations
+      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+      // https://github.com/apple/swift-protobuf/issues/1182
+      try { if let v = _storage._rule {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
+      } }()
+      try { if let v = _storage._group {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
+      } }()
+      if _storage._lastTerm != 0 {
+        try visitor.visitSingularUInt64Field(value: _storage._lastTerm, fieldNumber: 3)
+      }
+      if _storage._displaced != 0 {
+        try visitor.visitSingularUInt64Field(value: _storage._displaced, fieldNumber: 4)
+      }
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: ProtoDirectoryCommandRow.AdoptGroup, rhs: ProtoDirectoryCommandRow.AdoptGroup) -> Bool {
+    if lhs._storage !== rhs._storage {
+      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
+        let _storage = _args.0
+        let rhs_storage = _args.1
+        if _storage._rule != rhs_storage._rule {return false}
+        if _storage._group != rhs_storage._group {return false}
+        if _storage._lastTerm != rhs_storage._lastTerm {return false}
+        if _storage._displaced != rhs_storage._displaced {return false}
+        return true
+      }
+      if !storagesAreEqual {return false}
+    }
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

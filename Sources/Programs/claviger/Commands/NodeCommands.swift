@@ -77,21 +77,6 @@ struct NodeCommand: ParsableCommand {
                 throw CommandFailure(
                     "this disk cannot rejoin the federation (\(status.fence)): start the node with another disk")
             }
-            // The rejoin removes the node's own directory, which alone knows of such a replica.
-            guard let forgotten = status.groups.first(where: { isForgotten($0, by: federation) }) else { return }
-            throw CommandFailure(
-                "node \(node.name) has a replica of group \(forgotten.id) that the directory has forgotten, and that "
-                    + "a recovery cannot use. To keep its writes, stop all other nodes, and run `claviger placement "
-                    + "recover --directory --from-fenced \(node.name)`. To give them up, stop that node and retry")
-        }
-
-        private func isForgotten(_ replica: Claviger_V1_Group, by federation: Claviger_V1_DescribeFederationResponse)
-            -> Bool
-        {
-            guard replica.id != FederationSurvey.directoryGroup, replica.applied > 0 else { return false }
-            // The description lists no fenced holders, so a forgotten move does not show here.
-            guard let placement = federation.placements.first(where: { $0.group == replica.id }) else { return true }
-            return !replica.placement.isEmpty && replica.placement != placement.name
         }
     }
 }

@@ -9,7 +9,9 @@ struct PlacementCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "placement",
         abstract: "Shows where keys may be stored, verifies where they are, and replaces epoch keys.",
-        subcommands: [List.self, Show.self, Verify.self, RecoverCommand.self, PlacementOpenCommand.self]
+        subcommands: [
+            List.self, Show.self, Verify.self, RecoverCommand.self, AdoptCommand.self, PlacementOpenCommand.self,
+        ]
             + TurnoverCommands.all)
 
     struct List: AsyncParsableCommand {

@@ -160,12 +160,18 @@ struct RecoverCommand: AsyncParsableCommand {
         guard fromFenced == nil else { return try await send(call, to: nil, client) }
         let survey = try await FederationSurvey.take(client)
         let group = directory ? 1 : survey.placement(named: call.placement)?.group
-        guard let group else { throw CommandFailure("there is no placement '\(call.placement)'") }
+        let forgotten = directory ? nil : survey.replicas(named: call.placement).first { $0.status.id != group }
+        let adoption = forgotten.map {
+            "node \($0.node) has a replica that the directory has forgotten: see `claviger placement adopt`"
+        }
+        guard let group else { throw CommandFailure(adoption ?? "there is no placement '\(call.placement)'") }
         let replicas = survey.federation.nodes.compactMap { Replica(of: group, at: $0.name, in: survey) }
         let holders = replicas.filter { !$0.isNodeFenced }.map(\.node)
-        guard let first = holders.first else {
+        // An older replica of a placement may not know the holder of a later one.
+        let latest = replicas.filter { !$0.isNodeFenced }.max { $0.end < $1.end }
+        guard let first = directory ? holders.first : latest?.node else {
             try refuse(for: replicas.max { $0.end < $1.end })
-            throw CommandFailure("no node that answers has any of its data left: see `claviger restore`")
+            throw CommandFailure(adoption ?? "no node that answers has any of its data left: see `claviger restore`")
         }
         let seen = try await send(call, to: first, client)
         var plan =
@@ -178,13 +184,6 @@ struct RecoverCommand: AsyncParsableCommand {
         if let best = plan.survivors.first, !directory {
             let end = LogEnd(generation: 0, term: best.lastTerm, index: best.lastIndex)
             try refuse(for: replicas.filter { $0.isNodeFenced && $0.end > end }.max { $0.end < $1.end })
-            let compared = plan.survivors.map(\.node)
-            if let kept = replicas.first(where: { $0.isKept && $0.end > end && !compared.contains($0.node) }) {
-                throw CommandFailure(
-                    "node \(kept.node) has later writes, but the survivors do not know it as a holder. Start it with "
-                        + "a copy of its disk from before its rejoin, and use --from-fenced there; or stop that node "
-                        + "to give up its writes")
-            }
         }
         if !client.asksOthers {
             plan.warnings.append("with --only, the other nodes were not asked whether they run or have later writes")
@@ -212,7 +211,8 @@ struct RecoverCommand: AsyncParsableCommand {
     private func consequences(_ result: Result, _ loss: LossReport) -> String {
         let rows = result.survivors.map { [$0.node, "\($0.lastTerm)", "\($0.lastIndex)", "\($0.commit)"] }
         let since = result.confirmed.map { "were acknowledged after \($0)" } ?? "this node never received"
-        let givenUp = result.lost.isEmpty ? "" : "; \(result.lost.joined(separator: ", ")) are given up permanently"
+        let verb = result.lost.count == 1 ? "is" : "are"
+        let givenUp = result.lost.isEmpty ? "" : "; \(result.lost.joined(separator: ", ")) \(verb) given up permanently"
         let fence = fromFenced.map { "WARNING: \($0) was fenced, so all writes since that recovery are lost too" }
         let lines: [String?] = [
             Output.table(["survivor", "last term", "last entry", "known as committed"], rows), "",
@@ -244,8 +244,6 @@ private struct Replica {
     let node: String
     let end: LogEnd
     let isNodeFenced: Bool
-    /// Whether the replica has stopped and waits for a recovery.
-    let isKept: Bool
 
     init?(of group: UInt64, at node: String, in survey: FederationSurvey) {
         guard let status = survey.answer(of: node)?.status,
@@ -255,6 +253,5 @@ private struct Replica {
         self.node = node
         end = LogEnd(generation: 0, term: replica.lastTerm, index: replica.lastIndex)
         isNodeFenced = !status.fence.isEmpty
-        isKept = replica.isFenced
     }
 }

@@ -74,7 +74,7 @@ extension FederationSurvey {
 
     private func replica(from group: Claviger_V1_Group) -> NodeFacts.Replica {
         let placement = federation.placements.first { $0.group == group.id }
-        var replica = NodeFacts.Replica(group: group.id, placement: placement?.name ?? group.placement)
+        var replica = NodeFacts.Replica(group: group.id, placement: placement?.name ?? group.storedPlacement)
         replica.leader = group.leader
         replica.term = group.term
         replica.applied = group.applied

@@ -80,6 +80,14 @@ package struct FederationSurvey: Sendable {
         }
     }
 
+    /// The replicas with rows under a placement's name, also of groups that the directory has forgotten.
+    package func replicas(named placement: String) -> [(node: String, status: Claviger_V1_Group)] {
+        federation.nodes.flatMap { node in
+            let groups = answer(of: node.name)?.status.groups ?? []
+            return groups.filter { $0.storedPlacement == placement && $0.applied > 0 }.map { (node.name, $0) }
+        }
+    }
+
     /// What a node answered; nil if it did not.
     package func answer(of node: String) -> Answer? { try? answers[node]?.get() }
 
@@ -184,4 +192,9 @@ extension FederationSurvey {
         return PlacementEvidence.Answer(
             node: inventory.node, certifiedRegion: inventory.certifiedRegion, holdings: holdings)
     }
+}
+
+extension Claviger_V1_Group {
+    /// The name of the replica's placement, whether or not the node's directory knows it.
+    var storedPlacement: String { forgottenPlacement.isEmpty ? placement : forgottenPlacement }
 }

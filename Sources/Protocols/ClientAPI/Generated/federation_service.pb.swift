@@ -317,6 +317,9 @@ package nonisolated struct Claviger_V1_Group: Sendable {
   /// Clears the value of `generation`. Subsequent reads from it will return its default value.
   package mutating func clearGeneration() {self._generation = nil}
 
+  /// The name that the replica has for its placement, if the node's directory does not know the group.
+  package var forgottenPlacement: String = String()
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -1241,7 +1244,7 @@ nonisolated extension Claviger_V1_Replica: SwiftProtobuf.Message, SwiftProtobuf.
 
 nonisolated extension Claviger_V1_Group: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".Group"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}placement\0\u{1}leader\0\u{1}term\0\u{1}commit\0\u{1}applied\0\u{1}replicas\0\u{3}freshness_milliseconds\0\u{3}feature_level\0\u{1}stopped\0\u{3}is_fenced\0\u{3}last_term\0\u{3}last_index\0\u{2}\u{7}generation\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}placement\0\u{1}leader\0\u{1}term\0\u{1}commit\0\u{1}applied\0\u{1}replicas\0\u{3}freshness_milliseconds\0\u{3}feature_level\0\u{1}stopped\0\u{3}is_fenced\0\u{3}last_term\0\u{3}last_index\0\u{2}\u{7}generation\0\u{3}forgotten_placement\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1263,6 +1266,7 @@ nonisolated extension Claviger_V1_Group: SwiftProtobuf.Message, SwiftProtobuf._M
       case 12: try { try decoder.decodeSingularUInt64Field(value: &self.lastTerm) }()
       case 13: try { try decoder.decodeSingularUInt64Field(value: &self.lastIndex) }()
       case 20: try { try decoder.decodeSingularUInt64Field(value: &self._generation) }()
+      case 21: try { try decoder.decodeSingularStringField(value: &self.forgottenPlacement) }()
       default: break
       }
     }
@@ -1315,6 +1319,9 @@ nonisolated extension Claviger_V1_Group: SwiftProtobuf.Message, SwiftProtobuf._M
     try { if let v = self._generation {
       try visitor.visitSingularUInt64Field(value: v, fieldNumber: 20)
     } }()
+    if !self.forgottenPlacement.isEmpty {
+      try visitor.visitSingularStringField(value: self.forgottenPlacement, fieldNumber: 21)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1333,6 +1340,7 @@ nonisolated extension Claviger_V1_Group: SwiftProtobuf.Message, SwiftProtobuf._M
     if lhs.lastTerm != rhs.lastTerm {return false}
     if lhs.lastIndex != rhs.lastIndex {return false}
     if lhs._generation != rhs._generation {return false}
+    if lhs.forgottenPlacement != rhs.forgottenPlacement {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

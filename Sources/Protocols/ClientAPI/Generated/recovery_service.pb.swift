@@ -57,6 +57,10 @@ package nonisolated struct Claviger_V1_RecoverRequest: Sendable {
   /// Of the directory: the fenced node that is to go on, because nothing else is left. Other nodes refuse the call.
   package var fencedNode: String = String()
 
+  /// Recovers only the directory's record of the placement, from the replica of the node that is asked. Of the other
+  /// fields, only `placement` and the presence of `from_index` count.
+  package var adopt: Bool = false
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package nonisolated struct Approval: Sendable {
@@ -78,53 +82,112 @@ package nonisolated struct Claviger_V1_RecoverRequest: Sendable {
   fileprivate var _fromIndex: UInt64? = nil
 }
 
-package nonisolated struct Claviger_V1_RecoverResponse: Sendable {
+package nonisolated struct Claviger_V1_RecoverResponse: @unchecked Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  package var group: UInt64 = 0
+  package var group: UInt64 {
+    get {_storage._group}
+    set {_uniqueStorage()._group = newValue}
+  }
 
   /// The most advanced log first.
-  package var survivors: [Claviger_V1_RecoverResponse.Survivor] = []
+  package var survivors: [Claviger_V1_RecoverResponse.Survivor] {
+    get {_storage._survivors}
+    set {_uniqueStorage()._survivors = newValue}
+  }
 
-  package var lost: [String] = []
+  package var lost: [String] {
+    get {_storage._lost}
+    set {_uniqueStorage()._lost = newValue}
+  }
 
   /// The answering node has every write that was acknowledged before.
-  package var confirmed: Int64 = 0
+  package var confirmed: Int64 {
+    get {_storage._confirmed}
+    set {_uniqueStorage()._confirmed = newValue}
+  }
 
   /// What approvers sign; empty where there are none.
-  package var request: String = String()
+  package var request: String {
+    get {_storage._request}
+    set {_uniqueStorage()._request = newValue}
+  }
 
-  package var threshold: UInt32 = 0
+  package var threshold: UInt32 {
+    get {_storage._threshold}
+    set {_uniqueStorage()._threshold = newValue}
+  }
 
-  package var approvedBy: [String] = []
+  package var approvedBy: [String] {
+    get {_storage._approvedBy}
+    set {_uniqueStorage()._approvedBy = newValue}
+  }
 
-  package var done: Bool = false
+  package var done: Bool {
+    get {_storage._done}
+    set {_uniqueStorage()._done = newValue}
+  }
 
   /// Counts the restores in the history that the answering node has.
-  package var generation: UInt64 = 0
+  package var generation: UInt64 {
+    get {_storage._generation}
+    set {_uniqueStorage()._generation = newValue}
+  }
 
   /// Where the answering node knows that backups were written, the latest last.
-  package var backupLocations: [String] = []
+  package var backupLocations: [String] {
+    get {_storage._backupLocations}
+    set {_uniqueStorage()._backupLocations = newValue}
+  }
 
   /// Of the directory: the subjects that the answering node has as revoked.
-  package var revoked: [String] = []
+  package var revoked: [String] {
+    get {_storage._revoked}
+    set {_uniqueStorage()._revoked = newValue}
+  }
 
   /// The date of the last command that the answering node has applied.
-  package var lastCommand: Int64 = 0
+  package var lastCommand: Int64 {
+    get {_storage._lastCommand}
+    set {_uniqueStorage()._lastCommand = newValue}
+  }
 
   /// Whether the node knows the fields from `redo` on. One that does not would ignore them.
-  package var knowsOptions: Bool = false
+  package var knowsOptions: Bool {
+    get {_storage._knowsOptions}
+    set {_uniqueStorage()._knowsOptions = newValue}
+  }
 
   /// What the operator should know before deciding, as sentences.
-  package var warnings: [String] = []
+  package var warnings: [String] {
+    get {_storage._warnings}
+    set {_uniqueStorage()._warnings = newValue}
+  }
 
   /// Other placements that have no majority without the lost nodes, and may need their disks.
-  package var placementsInNeed: [String] = []
+  package var placementsInNeed: [String] {
+    get {_storage._placementsInNeed}
+    set {_uniqueStorage()._placementsInNeed = newValue}
+  }
 
   /// Lost nodes that are back already, as their next incarnation.
-  package var returned: [String] = []
+  package var returned: [String] {
+    get {_storage._returned}
+    set {_uniqueStorage()._returned = newValue}
+  }
+
+  /// With `adopt`: the holders that the directory takes over. No voters if it has forgotten nothing.
+  package var voters: [String] {
+    get {_storage._voters}
+    set {_uniqueStorage()._voters = newValue}
+  }
+
+  package var nonVoters: [String] {
+    get {_storage._nonVoters}
+    set {_uniqueStorage()._nonVoters = newValue}
+  }
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -147,6 +210,8 @@ package nonisolated struct Claviger_V1_RecoverResponse: Sendable {
   }
 
   package init() {}
+
+  fileprivate var _storage = _StorageClass.defaultInstance
 }
 
 // MARK: - Code below here is support for the SwiftProtobuf runtime.
@@ -155,7 +220,7 @@ fileprivate nonisolated let _protobuf_package = "claviger.v1"
 
 nonisolated extension Claviger_V1_RecoverRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".RecoverRequest"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}placement\0\u{3}from_index\0\u{1}approvals\0\u{1}redo\0\u{1}hold\0\u{1}revocations\0\u{3}fenced_node\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}placement\0\u{3}from_index\0\u{1}approvals\0\u{1}redo\0\u{1}hold\0\u{1}revocations\0\u{3}fenced_node\0\u{1}adopt\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -170,6 +235,7 @@ nonisolated extension Claviger_V1_RecoverRequest: SwiftProtobuf.Message, SwiftPr
       case 5: try { try decoder.decodeSingularBoolField(value: &self.hold) }()
       case 6: try { try decoder.decodeRepeatedStringField(value: &self.revocations) }()
       case 7: try { try decoder.decodeSingularStringField(value: &self.fencedNode) }()
+      case 8: try { try decoder.decodeSingularBoolField(value: &self.adopt) }()
       default: break
       }
     }
@@ -201,6 +267,9 @@ nonisolated extension Claviger_V1_RecoverRequest: SwiftProtobuf.Message, SwiftPr
     if !self.fencedNode.isEmpty {
       try visitor.visitSingularStringField(value: self.fencedNode, fieldNumber: 7)
     }
+    if self.adopt != false {
+      try visitor.visitSingularBoolField(value: self.adopt, fieldNumber: 8)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -212,6 +281,7 @@ nonisolated extension Claviger_V1_RecoverRequest: SwiftProtobuf.Message, SwiftPr
     if lhs.hold != rhs.hold {return false}
     if lhs.revocations != rhs.revocations {return false}
     if lhs.fencedNode != rhs.fencedNode {return false}
+    if lhs.adopt != rhs.adopt {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -254,104 +324,184 @@ nonisolated extension Claviger_V1_RecoverRequest.Approval: SwiftProtobuf.Message
 
 nonisolated extension Claviger_V1_RecoverResponse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".RecoverResponse"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}group\0\u{1}survivors\0\u{1}lost\0\u{1}confirmed\0\u{1}request\0\u{1}threshold\0\u{3}approved_by\0\u{1}done\0\u{1}generation\0\u{3}backup_locations\0\u{1}revoked\0\u{3}last_command\0\u{3}knows_options\0\u{1}warnings\0\u{3}placements_in_need\0\u{1}returned\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}group\0\u{1}survivors\0\u{1}lost\0\u{1}confirmed\0\u{1}request\0\u{1}threshold\0\u{3}approved_by\0\u{1}done\0\u{1}generation\0\u{3}backup_locations\0\u{1}revoked\0\u{3}last_command\0\u{3}knows_options\0\u{1}warnings\0\u{3}placements_in_need\0\u{1}returned\0\u{1}voters\0\u{3}non_voters\0")
+
+  fileprivate class _StorageClass {
+    var _group: UInt64 = 0
+    var _survivors: [Claviger_V1_RecoverResponse.Survivor] = []
+    var _lost: [String] = []
+    var _confirmed: Int64 = 0
+    var _request: String = String()
+    var _threshold: UInt32 = 0
+    var _approvedBy: [String] = []
+    var _done: Bool = false
+    var _generation: UInt64 = 0
+    var _backupLocations: [String] = []
+    var _revoked: [String] = []
+    var _lastCommand: Int64 = 0
+    var _knowsOptions: Bool = false
+    var _warnings: [String] = []
+    var _placementsInNeed: [String] = []
+    var _returned: [String] = []
+    var _voters: [String] = []
+    var _nonVoters: [String] = []
+
+      // This property is used as the initial default value for new instances of the type.
+      // The type itself is protecting the reference to its storage via CoW semantics.
+      // This will force a copy to be made of this reference when the first mutation occurs;
+      // hence, it is safe to mark this as `nonisolated(unsafe)`.
+      static nonisolated(unsafe) let defaultInstance = _StorageClass()
+
+    private init() {}
+
+    init(copying source: _StorageClass) {
+      _group = source._group
+      _survivors = source._survivors
+      _lost = source._lost
+      _confirmed = source._confirmed
+      _request = source._request
+      _threshold = source._threshold
+      _approvedBy = source._approvedBy
+      _done = source._done
+      _generation = source._generation
+      _backupLocations = source._backupLocations
+      _revoked = source._revoked
+      _lastCommand = source._lastCommand
+      _knowsOptions = source._knowsOptions
+      _warnings = source._warnings
+      _placementsInNeed = source._placementsInNeed
+      _returned = source._returned
+      _voters = source._voters
+      _nonVoters = source._nonVoters
+    }
+  }
+
+  fileprivate mutating func _uniqueStorage() -> _StorageClass {
+    if !isKnownUniquelyReferenced(&_storage) {
+      _storage = _StorageClass(copying: _storage)
+    }
+    return _storage
+  }
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    while let fieldNumber = try decoder.nextFieldNumber() {
-      // The use of inline closures is to circumvent an issue where the compiler
-      // allocates stack space for every case branch when no optimizations are
-      // enabled. https://github.com/apple/swift-protobuf/issues/1034
-      switch fieldNumber {
-      case 1: try { try decoder.decodeSingularUInt64Field(value: &self.group) }()
-      case 2: try { try decoder.decodeRepeatedMessageField(value: &self.survivors) }()
-      case 3: try { try decoder.decodeRepeatedStringField(value: &self.lost) }()
-      case 4: try { try decoder.decodeSingularInt64Field(value: &self.confirmed) }()
-      case 5: try { try decoder.decodeSingularStringField(value: &self.request) }()
-      case 6: try { try decoder.decodeSingularUInt32Field(value: &self.threshold) }()
-      case 7: try { try decoder.decodeRepeatedStringField(value: &self.approvedBy) }()
-      case 8: try { try decoder.decodeSingularBoolField(value: &self.done) }()
-      case 9: try { try decoder.decodeSingularUInt64Field(value: &self.generation) }()
-      case 10: try { try decoder.decodeRepeatedStringField(value: &self.backupLocations) }()
-      case 11: try { try decoder.decodeRepeatedStringField(value: &self.revoked) }()
-      case 12: try { try decoder.decodeSingularInt64Field(value: &self.lastCommand) }()
-      case 13: try { try decoder.decodeSingularBoolField(value: &self.knowsOptions) }()
-      case 14: try { try decoder.decodeRepeatedStringField(value: &self.warnings) }()
-      case 15: try { try decoder.decodeRepeatedStringField(value: &self.placementsInNeed) }()
-      case 16: try { try decoder.decodeRepeatedStringField(value: &self.returned) }()
-      default: break
+    _ = _uniqueStorage()
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      while let fieldNumber = try decoder.nextFieldNumber() {
+        // The use of inline closures is to circumvent an issue where the compiler
+        // allocates stack space for every case branch when no optimizations are
+        // enabled. https://github.com/apple/swift-protobuf/issues/1034
+        switch fieldNumber {
+        case 1: try { try decoder.decodeSingularUInt64Field(value: &_storage._group) }()
+        case 2: try { try decoder.decodeRepeatedMessageField(value: &_storage._survivors) }()
+        case 3: try { try decoder.decodeRepeatedStringField(value: &_storage._lost) }()
+        case 4: try { try decoder.decodeSingularInt64Field(value: &_storage._confirmed) }()
+        case 5: try { try decoder.decodeSingularStringField(value: &_storage._request) }()
+        case 6: try { try decoder.decodeSingularUInt32Field(value: &_storage._threshold) }()
+        case 7: try { try decoder.decodeRepeatedStringField(value: &_storage._approvedBy) }()
+        case 8: try { try decoder.decodeSingularBoolField(value: &_storage._done) }()
+        case 9: try { try decoder.decodeSingularUInt64Field(value: &_storage._generation) }()
+        case 10: try { try decoder.decodeRepeatedStringField(value: &_storage._backupLocations) }()
+        case 11: try { try decoder.decodeRepeatedStringField(value: &_storage._revoked) }()
+        case 12: try { try decoder.decodeSingularInt64Field(value: &_storage._lastCommand) }()
+        case 13: try { try decoder.decodeSingularBoolField(value: &_storage._knowsOptions) }()
+        case 14: try { try decoder.decodeRepeatedStringField(value: &_storage._warnings) }()
+        case 15: try { try decoder.decodeRepeatedStringField(value: &_storage._placementsInNeed) }()
+        case 16: try { try decoder.decodeRepeatedStringField(value: &_storage._returned) }()
+        case 17: try { try decoder.decodeRepeatedStringField(value: &_storage._voters) }()
+        case 18: try { try decoder.decodeRepeatedStringField(value: &_storage._nonVoters) }()
+        default: break
+        }
       }
     }
   }
 
   package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    if self.group != 0 {
-      try visitor.visitSingularUInt64Field(value: self.group, fieldNumber: 1)
-    }
-    if !self.survivors.isEmpty {
-      try visitor.visitRepeatedMessageField(value: self.survivors, fieldNumber: 2)
-    }
-    if !self.lost.isEmpty {
-      try visitor.visitRepeatedStringField(value: self.lost, fieldNumber: 3)
-    }
-    if self.confirmed != 0 {
-      try visitor.visitSingularInt64Field(value: self.confirmed, fieldNumber: 4)
-    }
-    if !self.request.isEmpty {
-      try visitor.visitSingularStringField(value: self.request, fieldNumber: 5)
-    }
-    if self.threshold != 0 {
-      try visitor.visitSingularUInt32Field(value: self.threshold, fieldNumber: 6)
-    }
-    if !self.approvedBy.isEmpty {
-      try visitor.visitRepeatedStringField(value: self.approvedBy, fieldNumber: 7)
-    }
-    if self.done != false {
-      try visitor.visitSingularBoolField(value: self.done, fieldNumber: 8)
-    }
-    if self.generation != 0 {
-      try visitor.visitSingularUInt64Field(value: self.generation, fieldNumber: 9)
-    }
-    if !self.backupLocations.isEmpty {
-      try visitor.visitRepeatedStringField(value: self.backupLocations, fieldNumber: 10)
-    }
-    if !self.revoked.isEmpty {
-      try visitor.visitRepeatedStringField(value: self.revoked, fieldNumber: 11)
-    }
-    if self.lastCommand != 0 {
-      try visitor.visitSingularInt64Field(value: self.lastCommand, fieldNumber: 12)
-    }
-    if self.knowsOptions != false {
-      try visitor.visitSingularBoolField(value: self.knowsOptions, fieldNumber: 13)
-    }
-    if !self.warnings.isEmpty {
-      try visitor.visitRepeatedStringField(value: self.warnings, fieldNumber: 14)
-    }
-    if !self.placementsInNeed.isEmpty {
-      try visitor.visitRepeatedStringField(value: self.placementsInNeed, fieldNumber: 15)
-    }
-    if !self.returned.isEmpty {
-      try visitor.visitRepeatedStringField(value: self.returned, fieldNumber: 16)
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      if _storage._group != 0 {
+        try visitor.visitSingularUInt64Field(value: _storage._group, fieldNumber: 1)
+      }
+      if !_storage._survivors.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._survivors, fieldNumber: 2)
+      }
+      if !_storage._lost.isEmpty {
+        try visitor.visitRepeatedStringField(value: _storage._lost, fieldNumber: 3)
+      }
+      if _storage._confirmed != 0 {
+        try visitor.visitSingularInt64Field(value: _storage._confirmed, fieldNumber: 4)
+      }
+      if !_storage._request.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._request, fieldNumber: 5)
+      }
+      if _storage._threshold != 0 {
+        try visitor.visitSingularUInt32Field(value: _storage._threshold, fieldNumber: 6)
+      }
+      if !_storage._approvedBy.isEmpty {
+        try visitor.visitRepeatedStringField(value: _storage._approvedBy, fieldNumber: 7)
+      }
+      if _storage._done != false {
+        try visitor.visitSingularBoolField(value: _storage._done, fieldNumber: 8)
+      }
+      if _storage._generation != 0 {
+        try visitor.visitSingularUInt64Field(value: _storage._generation, fieldNumber: 9)
+      }
+      if !_storage._backupLocations.isEmpty {
+        try visitor.visitRepeatedStringField(value: _storage._backupLocations, fieldNumber: 10)
+      }
+      if !_storage._revoked.isEmpty {
+        try visitor.visitRepeatedStringField(value: _storage._revoked, fieldNumber: 11)
+      }
+      if _storage._lastCommand != 0 {
+        try visitor.visitSingularInt64Field(value: _storage._lastCommand, fieldNumber: 12)
+      }
+      if _storage._knowsOptions != false {
+        try visitor.visitSingularBoolField(value: _storage._knowsOptions, fieldNumber: 13)
+      }
+      if !_storage._warnings.isEmpty {
+        try visitor.visitRepeatedStringField(value: _storage._warnings, fieldNumber: 14)
+      }
+      if !_storage._placementsInNeed.isEmpty {
+        try visitor.visitRepeatedStringField(value: _storage._placementsInNeed, fieldNumber: 15)
+      }
+      if !_storage._returned.isEmpty {
+        try visitor.visitRepeatedStringField(value: _storage._returned, fieldNumber: 16)
+      }
+      if !_storage._voters.isEmpty {
+        try visitor.visitRepeatedStringField(value: _storage._voters, fieldNumber: 17)
+      }
+      if !_storage._nonVoters.isEmpty {
+        try visitor.visitRepeatedStringField(value: _storage._nonVoters, fieldNumber: 18)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   package static func ==(lhs: Claviger_V1_RecoverResponse, rhs: Claviger_V1_RecoverResponse) -> Bool {
-    if lhs.group != rhs.group {return false}
-    if lhs.survivors != rhs.survivors {return false}
-    if lhs.lost != rhs.lost {return false}
-    if lhs.confirmed != rhs.confirmed {return false}
-    if lhs.request != rhs.request {return false}
-    if lhs.threshold != rhs.threshold {return false}
-    if lhs.approvedBy != rhs.approvedBy {return false}
-    if lhs.done != rhs.done {return false}
-    if lhs.generation != rhs.generation {return false}
-    if lhs.backupLocations != rhs.backupLocations {return false}
-    if lhs.revoked != rhs.revoked {return false}
-    if lhs.lastCommand != rhs.lastCommand {return false}
-    if lhs.knowsOptions != rhs.knowsOptions {return false}
-    if lhs.warnings != rhs.warnings {return false}
-    if lhs.placementsInNeed != rhs.placementsInNeed {return false}
-    if lhs.returned != rhs.returned {return false}
+    if lhs._storage !== rhs._storage {
+      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
+        let _storage = _args.0
+        let rhs_storage = _args.1
+        if _storage._group != rhs_storage._group {return false}
+        if _storage._survivors != rhs_storage._survivors {return false}
+        if _storage._lost != rhs_storage._lost {return false}
+        if _storage._confirmed != rhs_storage._confirmed {return false}
+        if _storage._request != rhs_storage._request {return false}
+        if _storage._threshold != rhs_storage._threshold {return false}
+        if _storage._approvedBy != rhs_storage._approvedBy {return false}
+        if _storage._done != rhs_storage._done {return false}
+        if _storage._generation != rhs_storage._generation {return false}
+        if _storage._backupLocations != rhs_storage._backupLocations {return false}
+        if _storage._revoked != rhs_storage._revoked {return false}
+        if _storage._lastCommand != rhs_storage._lastCommand {return false}
+        if _storage._knowsOptions != rhs_storage._knowsOptions {return false}
+        if _storage._warnings != rhs_storage._warnings {return false}
+        if _storage._placementsInNeed != rhs_storage._placementsInNeed {return false}
+        if _storage._returned != rhs_storage._returned {return false}
+        if _storage._voters != rhs_storage._voters {return false}
+        if _storage._nonVoters != rhs_storage._nonVoters {return false}
+        return true
+      }
+      if !storagesAreEqual {return false}
+    }
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

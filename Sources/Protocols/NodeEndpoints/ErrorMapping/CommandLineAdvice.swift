@@ -73,6 +73,7 @@ package enum CommandLineAdvice {
         case .backupRevokesQuorum: return ", or " + skipRevocation
         case .directoryWithoutQuorum: return ": run `claviger placement recover --directory` first"
         case .recoverySourceNotFenced: return ": omit --from-fenced"
+        case .placementForgotten(let placement): return ": run `claviger placement adopt \(placement)` first"
         case .incarnationReused(let node):
             return ". Once the directory has a majority without it, stop it, run `claviger node rejoin \(node)` and "
                 + "`claviger node rejoin \(node) --keep-stores`, and start it"

@@ -307,6 +307,7 @@ extension GroupCondition {
         message.isFenced = isFenced
         message.lastTerm = lastTerm
         message.lastIndex = lastIndex
+        message.forgottenPlacement = forgottenPlacement
         message.replicas = members.map { member in
             var row = Claviger_V1_Replica()
             row.node = member.node

@@ -32,7 +32,11 @@ package struct RecoveryHandler: NativeHandler {
     ) async throws(KMSError) -> any SwiftProtobuf.Message {
         switch method {
         case .recover:
-            return try await recovery.recover(RecoveryRequest(try decode(call)), in: context).message
+            let request: Claviger_V1_RecoverRequest = try decode(call)
+            guard request.adopt else {
+                return try await recovery.recover(RecoveryRequest(request), in: context).message
+            }
+            return try await recovery.adopt(request.placement, isRehearsal: !request.hasFromIndex, in: context).message
         }
     }
 }
@@ -76,6 +80,18 @@ extension RecoveryPlan {
                 $0.lastIndex = log.last.index.rawValue
             }
         }
+        return message
+    }
+}
+
+extension AdoptionPlan {
+    fileprivate var message: Claviger_V1_RecoverResponse {
+        var message = Claviger_V1_RecoverResponse()
+        message.voters = voters
+        message.nonVoters = nonVoters
+        message.warnings = warnings
+        message.done = isDone
+        message.knowsOptions = true
         return message
     }
 }

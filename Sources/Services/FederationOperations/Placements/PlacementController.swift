@@ -78,7 +78,7 @@ package final class PlacementController: Sendable {
             try await wipeReplica(of: id)
             return .soon
         }
-        if let forgotten = forgottenReplica(beside: group) { throw Self.refusalToRemove(forgotten, for: group) }
+        if let forgotten = forgottenReplica(beside: group) { return try await removeIfEmpty(forgotten, for: group) }
         if let kept = core.placements[group.placement], kept.status.isFenced {
             preferences.withLock { $0[id] = nil }
             return try await removeIfSuperseded(kept, of: group)
@@ -196,19 +196,24 @@ package final class PlacementController: Sendable {
     private func wipeReplica(of id: UInt64) async throws(KMSError) {
         try await core.cluster.quorumRead(of: GroupID.directory)
         guard let group = core.directory.state.group(id), let departure = mustWipe(group) else { return }
-        // Epoch keys are stored by the placement's name, so those here would be the forgotten replica's.
-        if forgottenReplica(beside: group) == nil {
-            if let runtime = core.placements[group.placement] { try await checkDispensable(runtime, of: group) }
-            try await removeReplica(of: group)
+        let confirmation = DirectoryCommand.Body.confirmWipe(
+            group: id, node: departure.node, version: departure.version)
+        if let forgotten = forgottenReplica(beside: group) {
+            // A restore may have brought the forgotten keys into this group, so its receipts must wait for this disk.
+            // A group that is being removed has no keys.
+            guard group.replicas.isEmpty else { throw Self.refusalToRemove(forgotten, for: group) }
+            try await core.proposer.proposeToDirectory(confirmation, in: core.ownContext)
+            return
         }
+        if let runtime = core.placements[group.placement] { try await checkDispensable(runtime, of: group) }
+        try await removeReplica(of: group)
         let isGone = await core.cluster.inspect(GroupID(id)) { $0.isSwept && (try? $0.log(of: GroupID(id))) == nil }
         guard isGone else { return }
         if recorded.withLock({ $0[id] != departure }) {
             try await record("replica and epoch keys wiped", in: group.placement)
             recorded.withLock { $0[id] = departure }
         }
-        try await core.proposer.proposeToDirectory(
-            .confirmWipe(group: id, node: departure.node, version: departure.version), in: core.ownContext)
+        try await core.proposer.proposeToDirectory(confirmation, in: core.ownContext)
         didWipe(group.placement)
     }
 
@@ -226,6 +231,20 @@ package final class PlacementController: Sendable {
         if let named = core.placements[group.placement] { return named.group.rawValue == group.id ? nil : named }
         guard core.cluster.publishedStatus(of: GroupID(group.id)) != nil else { return nil }
         return core.placements.all.first { $0.group.rawValue == group.id }
+    }
+
+    /// An adoption displaces a group that never worked, and leaves its empty replicas behind.
+    private func removeIfEmpty(_ forgotten: PlacementRuntime, for group: DirectoryGroup) async throws(KMSError)
+        -> NextPass
+    {
+        guard await LogReport.own(forgotten.group, at: core)?.last == .zero,
+            core.materials.epochs.list(of: forgotten.name.rawValue).isEmpty
+        else { throw Self.refusalToRemove(forgotten, for: group) }
+        try await core.cluster.quorumRead(of: GroupID.directory)
+        guard core.directory.state.group(forgotten.group.rawValue)?.placement != forgotten.name else { return .soon }
+        try await removeReplica(
+            of: DirectoryGroup(id: forgotten.group.rawValue, placement: forgotten.name, replicas: []))
+        return .soon
     }
 
     /// `spared` has the check values of the epoch keys that stay.
@@ -253,7 +272,8 @@ package final class PlacementController: Sendable {
         KMSError(
             .internalError,
             "this node keeps a replica of \(kept.name) that the directory has forgotten, and takes no part in "
-                + "placement \(group.placement): set this disk aside, and rejoin the node with an empty one")
+                + "placement \(group.placement): have the directory adopt the replica, or set this disk aside and "
+                + "rejoin the node with an empty one")
     }
 
     /// A replica from before the node was fenced is kept for a recovery until another holder leads the placement.

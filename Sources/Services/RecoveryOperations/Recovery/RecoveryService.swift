@@ -16,8 +16,8 @@ package final class RecoveryService: Sendable {
 
     private let federation: FederationService
     private let started = ContinuousClock.now
-    private var core: NodeCore { federation.core }
-    private var hasClaims: Bool { federation.directory.cluster?.featureLevel ?? 0 >= FeatureLevel.safeRestores }
+    var core: NodeCore { federation.core }
+    var hasClaims: Bool { federation.directory.cluster?.featureLevel ?? 0 >= FeatureLevel.safeRestores }
 
     package init(federation: FederationService) {
         self.federation = federation
@@ -32,6 +32,7 @@ package final class RecoveryService: Sendable {
             try checkFence(request)
             let runtime = try authorized(request, call: &call)
             if !request.fencedNode.isEmpty { try checkNoLaterHistoryRuns() }
+            if let runtime { try await checkIsNotForgotten(runtime) }
             let group = runtime?.group ?? GroupID.directory
             let survey = try await survey(group, named: runtime.map { "placement \($0.name)" } ?? "the directory")
             try await check(request, at: runtime)
@@ -84,7 +85,7 @@ package final class RecoveryService: Sendable {
     // MARK: Checks
 
     /// A fenced node goes on only where it is named.
-    private func checkFence(_ request: RecoveryRequest) throws(KMSError) {
+    func checkFence(_ request: RecoveryRequest) throws(KMSError) {
         guard request.fencedNode.isEmpty || request.fencedNode == core.node else {
             throw KMSError(.stale, "this is node \(core.node), not \(request.fencedNode)")
         }
@@ -112,7 +113,7 @@ package final class RecoveryService: Sendable {
     }
 
     /// Authorizes the call, and returns its placement, or nil for the directory.
-    private func authorized(
+    func authorized(
         _ request: RecoveryRequest, call: inout Call
     ) throws(KMSError) -> PlacementRuntime? {
         guard !request.placement.isEmpty else {
@@ -208,8 +209,8 @@ package final class RecoveryService: Sendable {
         plan.confirmedAt =
             core.cluster.freshness(of: group).map { core.wallClock() - Int64($0 / .milliseconds(1)) } ?? 0
         plan.warnings = survey.silentLearners.map { node in
-            "node \(node) does not answer and is not fenced; if it went on with the lost majority, its replica halts "
-                + "when it returns, and it has to rejoin"
+            "node \(node) does not answer and is not fenced; if it went on with the lost majority, start it first, "
+                + "or its replica loses those entries or halts when it returns"
         }
         if core.cluster.fence != nil {
             plan.warnings.append(

@@ -85,7 +85,10 @@ enum RestoreDecoders {
         reinstating.reinstated = DirectoryNode(
             name: "n2", number: 2, incarnation: 1, region: KeySamples.regions[1].name, storeID: ConsensusSamples.hash,
             sealingKey: [1], peerEndpoint: "a:1", apiEndpoint: "a:2")
+        let rule = try KeySamples().placement
+        let forgotten = DirectoryGroup(id: 7, placement: rule.name, replicas: [founding.replica], version: 3)
         return [
+            .adoptGroup(GroupAdoption(rule: rule, group: forgotten, lastTerm: 4, displaced: 2)),
             .claimGroup(founding), .claimGroup(recovery), .claimGroup(reinstating),
             .restoreFederation(revocations: [revocation], lostStores: [ConsensusSamples.hash]),
             .restorePolicy(try KeySamples().policy, backup: "x", isLast: true),

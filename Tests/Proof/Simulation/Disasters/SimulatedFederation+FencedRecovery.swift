@@ -50,6 +50,7 @@ extension SimulatedFederation {
         switch recovery.stage {
         case .ahead:
             introduceNextDisk(of: recovery.source)
+            if random.draw(below: 20) == 0 { movePlacement(from: recovery.source) }
             if recovery.source.hasStoredFence, random.draw(below: 40) == 0 { loseSurvivors(recovery) }
         case .recovering: if recovery.job.busyUntil <= now { continueFromSource(recovery) }
         case .recovered: for node in recovery.returning { rejoinWithStores(node, in: recovery) }
@@ -63,6 +64,16 @@ extension SimulatedFederation {
             cluster: SimulationPlan.cluster, replica: ReplicaID(entry.replica), store: entry.storeID, node: source.name,
             region: source.region)
         for node in trusted where node.peerDisks.judge(hello).isNew { node.storeSighting(of: hello.replica) }
+    }
+
+    /// Operators replace the lost node in the recovered placement. Its own directory never hears of that.
+    private func movePlacement(from source: SimulatedNode) {
+        guard let group = plan.placements.first?.group, worksAgain(group),
+            let place = manager.desired(group).firstIndex(of: source.number),
+            let successor = candidates(for: group, among: staying).first
+        else { return }
+        let work = manager.place(of: group)
+        manager.work[work].desired[place] = successor
     }
 
     private func loseSurvivors(_ recovery: FencedRecovery) {

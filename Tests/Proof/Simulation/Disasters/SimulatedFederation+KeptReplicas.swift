@@ -54,13 +54,19 @@ extension SimulatedFederation {
     func recoverFromKeptReplicas(_ job: Disaster.Job) {
         guard let recovery = disaster.fencedRecovery, recovery.returning.isEmpty else { return }
         let group = job.group
-        let survivors = manager.holders(group).map { node($0) }.filter { !$0.isGivenUp }
+        let survivors = nodes.filter { !$0.isGivenUp }
         guard let node = survivors.max(by: { $0.lastPosition(of: group) < $1.lastPosition(of: group) }),
             survivors.allSatisfy({ answers($0, node) }), let view = node.view(of: group),
             let members = node.core?.status(of: group)?.membership, node.directory.state.nodes == target.directory.nodes
         else { return }
         // After a crash in the middle of the command the replica is still fenced, and operators repeat it.
         guard node.keepsReplica(of: group) else { return }
+        if let adoption = adoption(of: group, at: node) {
+            let payload = SimulatedManager.payload(.adoptGroup(adoption))
+            return propose(payload, to: SimulationPlan.directory, for: job, at: node) { [unowned self] applied in
+                if case .group? = applied.outcome as? DirectoryOutcome { events.note(.moveAdopted) }
+            }
+        }
         let reused = target.directory.holdersOfAbandonedLineage(among: view.holders).first
         if let entry = reused.flatMap({ target.directory.node(ReplicaID($0.replica).node) }) {
             events.note(.incarnationPassed)
@@ -69,6 +75,14 @@ extension SimulatedFederation {
         events.note(node === recovery.source ? .placementRecoveredFromFenced : .recoveredFromKeptStores)
         let lost = members.allVoters.filter { voter in !survivors.contains { $0.replica.sharesNode(with: voter) } }
         recover(job, from: node, among: survivors, lost: lost)
+    }
+
+    /// What `placement adopt` would tell the directory.
+    private func adoption(of group: GroupID, at node: SimulatedNode) -> GroupAdoption? {
+        guard let view = node.view(of: group), let record = view.placement else { return nil }
+        return target.directory.adoption(
+            ofGroup: group.rawValue, record: record, holders: view.holders,
+            lastTerm: node.lastPosition(of: group).term.rawValue)
     }
 
     /// I88: logs and backups are ranked by term, so no abandoned history may seem to be ahead of the new one.

@@ -69,6 +69,8 @@ extension SimulatedFederation {
     private func checkNothingIsLeft(at node: SimulatedNode) {
         for placement in plan.placements where plan.permits(placement, node: node.number) {
             let group = placement.group
+            // The directory of a fenced node may have forgotten that this disk became a holder.
+            if disaster.fencedRecovery != nil, node.isGivenUp || node.keepsReplica(of: group) { continue }
             guard target.directory.group(group.rawValue)?.involves(UInt16(node.number)) != true else { continue }
             checker.require(
                 (try? node.disk.store.log(of: group)) == nil && node.epochKeys[group] == nil, "I30",

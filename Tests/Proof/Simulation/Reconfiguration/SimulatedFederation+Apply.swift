@@ -55,7 +55,9 @@ extension SimulatedFederation {
             guard !work.desired.isEmpty, let group = state.group(work.group.rawValue),
                 var placement = state.placement(group.placement)
             else { return nil }
-            let replicas = work.desired.compactMap { state.node(UInt16($0))?.replica }.sorted()
+            // Until a lost placement is recovered, only rejoins change its assignment.
+            let voters = checker.groups[work.group]?.isLost == true ? group.nodes : work.desired.map { UInt16($0) }
+            let replicas = voters.compactMap { state.node($0)?.replica }.sorted()
             let nonVoters = work.nonVoters.compactMap { state.node(UInt16($0))?.replica }.sorted()
             guard replicas.count + nonVoters.count == work.holders.count else { return nil }
             if placement.replicas != replicas.count {

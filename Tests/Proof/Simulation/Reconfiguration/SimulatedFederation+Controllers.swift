@@ -81,7 +81,10 @@ extension SimulatedFederation {
         if let departure = row.departure(of: UInt16(node.number)), departure.state == .released {
             return wipe(group, at: node, departure)
         }
-        if node.keepsReplica(of: group) { return removeIfSuperseded(group, at: node) }
+        if node.keepsReplica(of: group) {
+            if row.involves(UInt16(node.number)) { removeIfSuperseded(group, at: node) }
+            return
+        }
         guard node.place(of: group) != nil, let view = node.view(of: group) else {
             guard row.holders.contains(node.replica.rawValue) else { return }
             return create(

@@ -149,7 +149,7 @@ package enum RareEvent: Int, Hashable, Sendable, CaseIterable {
     case placementRecovered, directoryRecovered, groupFounded, crashInHistoryStart, claimRefused
     case diskReturned, nodeFenced, fenceRemembered, abandonedWriteAcknowledged, lostNodeReplaced
     case recoveredFromFenced, crashUnderFence, promotedLearnerFenced, incarnationReused
-    case placementRecoveredFromFenced, recoveredFromKeptStores, keptReplicaRemoved, incarnationPassed
+    case placementRecoveredFromFenced, recoveredFromKeptStores, keptReplicaRemoved, incarnationPassed, moveAdopted
     case earlierDiskTurnedAway, earlierDiskFenced, earlierDiskMetEmptyDisk
     case backupRestored, restoreTakenOver, restoreAbandoned, abandonRefused, changesRedone, heldPlacementOpened
     case keysRestoredInPart, versionReturned

@@ -11,6 +11,7 @@ struct LineageTests {
             [
                 .recoveredFromFenced, .crashUnderFence, .promotedLearnerFenced, .incarnationReused,
                 .incarnationPassed, .placementRecoveredFromFenced, .recoveredFromKeptStores, .keptReplicaRemoved,
+                .moveAdopted,
             ]
         ),
         (.earlierDisks, [.earlierDiskTurnedAway, .earlierDiskFenced, .earlierDiskMetEmptyDisk]),
