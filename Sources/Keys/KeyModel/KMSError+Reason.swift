@@ -128,6 +128,10 @@ extension KMSError {
         case incarnationReused(node: String)
         /// A recovered directory has forgotten the placement, or a move of it.
         case placementForgotten(String)
+        /// The topology has changed so that a forgotten placement does not fit into it.
+        case adoptionRefused
+        /// The node's replica of the directory has stopped.
+        case directoryHalted(node: String)
         /// A node is coming back with its stores.
         case nodeReturning
         /// No survivor has an epoch key that the placement needs.
@@ -172,7 +176,8 @@ extension KMSError.Reason {
             .auditRetained, .auditRetentionUnknown, .noCustodians, .placementNotOpen, .placementNotEmpty,
             .restoreUnfinished, .restoreIncomplete, .restoreOptionsDropped, .replacementDropsRedo, .survivorExists,
             .backupRevokesQuorum, .directoryWithoutQuorum, .recoveryNotNeeded, .recoveryTooEarly,
-            .recoverySourceNotFenced, .laterHistoryExists, .incarnationReused, .placementForgotten, .nodeReturning,
+            .recoverySourceNotFenced, .laterHistoryExists, .incarnationReused, .placementForgotten, .adoptionRefused,
+            .directoryHalted, .nodeReturning,
             .fencingIncomplete,
             .mountClosed:
             .invalidKeyState

@@ -74,6 +74,9 @@ package enum CommandLineAdvice {
         case .directoryWithoutQuorum: return ": run `claviger placement recover --directory` first"
         case .recoverySourceNotFenced: return ": omit --from-fenced"
         case .placementForgotten(let placement): return ": run `claviger placement adopt \(placement)` first"
+        case .directoryHalted(let node):
+            return ": stop it, run `claviger node rejoin \(node)` and `claviger node rejoin \(node) --keep-stores`, "
+                + "and start it"
         case .incarnationReused(let node):
             return ". Once the directory has a majority without it, stop it, run `claviger node rejoin \(node)` and "
                 + "`claviger node rejoin \(node) --keep-stores`, and start it"

@@ -55,8 +55,8 @@ extension RecoveryService {
     private func confirmOwnDirectory() async throws(KMSError) {
         guard core.cluster.publishedStatus(of: GroupID.directory)?.isStopped != true else {
             throw KMSError(
-                .invalidKeyState,
-                "the directory has halted at node \(core.node): first let that node rejoin with its stores")
+                reason: .directoryHalted(node: core.node),
+                "the directory has halted at node \(core.node)")
         }
         try await core.cluster.confirmDirectoryForRecovery()
     }
@@ -76,13 +76,14 @@ extension RecoveryService {
         plan.voters = adoption.group.nodes.compactMap { state.node($0)?.name }
         plan.nonVoters = adoption.group.nonVoterNodes.compactMap { state.node($0)?.name }
         guard !plan.voters.isEmpty else {
-            throw KMSError(.invalidKeyState, "no voter of placement \(runtime.name) is in the topology: add them first")
+            throw KMSError(
+                reason: .adoptionRefused, "no voter of placement \(runtime.name) is in the topology: add them first")
         }
         for holder in runtime.view.holders {
             let entry = state.node(ReplicaID(holder.replica).node)
             if let entry, entry.name != holder.node {
                 throw KMSError(
-                    .invalidKeyState,
+                    reason: .adoptionRefused,
                     "the number of the holder \(holder.node) belongs to node \(entry.name) now: restore a backup")
             }
             if entry?.isRemoved ?? true {
@@ -101,10 +102,12 @@ extension RecoveryService {
         let others = state.nodes.filter { group.involves($0.number) && $0.number != core.cluster.replica.node }
         let logs = await LogReport.ask(each: others.map { ReplicaID($0.replica) }, about: GroupID(group.id), from: core)
         guard logs.values.allSatisfy({ $0.last == .zero }) else {
-            throw KMSError(.invalidKeyState, "\(problem), and has begun to work: remove it from the topology first")
+            throw KMSError(
+                reason: .adoptionRefused, "\(problem), and has begun to work: remove it from the topology first")
         }
         if let silent = others.first(where: { !core.cluster.network.isConnected(to: ReplicaID($0.replica)) }) {
-            throw KMSError(.invalidKeyState, "\(problem), and node \(silent.name) may have keys of it: start that node")
+            throw KMSError(
+                reason: .adoptionRefused, "\(problem), and node \(silent.name) may have keys of it: start that node")
         }
     }
 }
