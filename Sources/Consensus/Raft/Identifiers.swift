@@ -3,6 +3,8 @@ package struct Term: Hashable, Comparable, Sendable {
     package var rawValue: UInt64
     package init(_ rawValue: UInt64) { self.rawValue = rawValue }
     package static let zero = Term(0)
+    /// The terms that a recovery or a restore skips. Failed elections would need more than a week for half of them.
+    package static let historyGap: UInt64 = 2_000_000
     package static func < (a: Term, b: Term) -> Bool { a.rawValue < b.rawValue }
 }
 

@@ -102,10 +102,17 @@ package struct RaftCore {
     /// was ever acknowledged (Ongaro's thesis, section 6.4).
     package var hasCommittedInTerm: Bool { role == .leader && log.term(at: log.committed) == term }
 
-    /// Whether this replica may campaign: a voter, and no snapshot is being installed.
+    /// Whether this replica may campaign: a voter of the present history, and no snapshot is being installed.
     var isPromotable: Bool {
         guard let own = progress[replica] else { return false }
-        return !own.isLearner && !log.tail.hasSnapshot
+        return !own.isLearner && !log.tail.hasSnapshot && !isOfAbandonedHistory
+    }
+
+    /// Whether this replica has heard the term of a later history, and has none of its entries. Its former peers could
+    /// elect it in a still higher term, and it would then overwrite that history.
+    private var isOfAbandonedHistory: Bool {
+        let least = Term.historyGap / 2
+        return term.rawValue >= least && term.rawValue - least >= log.lastPosition.term.rawValue
     }
 
     // MARK: State

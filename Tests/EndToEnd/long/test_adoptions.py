@@ -138,3 +138,30 @@ def test_a_forgotten_move_is_adopted_and_the_former_holder_wipes(six):
 
     wait_for("the former holder has wiped", lambda: "epoch keys wiped" in log_of(six, NORTH))
     insist(six, "placement", "verify")
+
+
+def test_forgotten_holders_do_not_overwrite_a_placement_that_went_on_without_them(six):
+    apply(six, IN_EUROPE)
+    six.allow(placement="us", tenant="acme", actions=["use", "manage"])
+    insist(six, "key", "create", "us/acme/early", *at(six, NORTH))
+    forget(six, IN_AMERICA)
+    insist(six, "placement", "recover", "us", "--yes")
+    await_voters(six, "us")
+    insist(six, "key", "create", "us/acme/post")
+    sealed = insist(six, "encrypt", "us/acme/post", stdin=b"late").stdout
+    # With a longer directory most forgotten holders follow it. At the others it halts.
+    for number in range(40):
+        insist(six, "ca", "revoke", "--uri", f"{APP}{number}")
+
+    launch(six, *LEARNERS)
+
+    def verdict(node):
+        return next((words for words in ("kept for a recovery", "lacks entries") if words in log_of(six, node)), None)
+
+    verdicts = {node: wait_for(f"{node} stops a replica", lambda node=node: verdict(node)) for node in LEARNERS}
+    await_refusal(six, "there is nothing to adopt", "placement", "adopt", "us", "--yes")
+    for node in (node for node in LEARNERS if verdicts[node] == "lacks entries"):
+        six.kill(node)
+        rejoin_with_stores(six, node, asking=NORTH)
+    apply(six, IN_AMERICA, "--yes")
+    expect_served(six, sealed)

@@ -1,5 +1,5 @@
 import Peering
-import Raft
+package import Raft
 import Storage
 import Synchronization
 
@@ -41,6 +41,9 @@ extension ClusterNode {
         network.reconsiderPeers()
         watchers.tell(nil)
     }
+
+    /// Stops a replica whose history is abandoned, and keeps it.
+    package func setAside(_ group: GroupID) { shards[group].post(.setAside(group)) }
 
     /// Lets the node take part again. Its replicas stay fenced, each until a recovery continues it.
     package func liftFence() async throws(ClusterError) {

@@ -8,6 +8,8 @@ package import Storage
 /// or as the last node left, each replica that it had stays fenced by a fact of its own, until a recovery continues it
 /// or the group is found to work without it.
 package enum FenceFacts {
+    static let keptReason = "fenced: this replica is kept for a recovery"
+
     static func key(_ replica: ReplicaID) -> [UInt8] {
         Array("fenced/node/".utf8) + [UInt8](bigEndian: replica.rawValue)
     }
@@ -47,7 +49,6 @@ package enum FenceFacts {
 
     /// Keeps the store's replica of a group fenced, whatever becomes of the incarnation.
     package static func setAside(_ group: GroupID, in store: any NodeStore) throws(StorageError) {
-        try store.setFact(
-            Array("fenced: this replica is kept for a recovery".utf8), for: key(group))
+        try store.setFact(Array(keptReason.utf8), for: key(group))
     }
 }

@@ -55,6 +55,7 @@ extension ShardCore {
             let result = Result { () throws(ClusterError) in try forceSoleMember(of: id, start) }
             effects.completions.append { completion(result) }
         case .fence(let reason): fence(because: reason)
+        case .setAside(let id): setAside(id)
         case .inspect(let body): body(store)
         }
     }

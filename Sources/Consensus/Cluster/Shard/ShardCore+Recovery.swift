@@ -17,10 +17,13 @@ package struct HistoryStart: Sendable {
         self.command = command
     }
 
+    /// For the directory, which has nobody to give it a term as a claim does for a placement.
+    package mutating func skipHistoryGap() { term = Term(term.rawValue + Term.historyGap) }
+
     /// A fenced node does not know the terms of the history that it gives up, and equal terms would make different logs
     /// look alike. The gap depends on its number, so that two fenced nodes differ as well.
     package mutating func skipTerms(unknownTo fenced: ReplicaID) {
-        term = Term(term.rawValue + 1_000_000 * UInt64(fenced.node))
+        term = Term(term.rawValue + 500 * Term.historyGap * UInt64(fenced.node))
     }
 }
 
@@ -37,6 +40,11 @@ extension ShardCore {
         let key = FenceFacts.key(configuration.replica)
         guard mustSucceed({ try store.setFact(Array(reason.utf8), for: key) }) != nil else { return }
         for group in groups { stop(group, because: .fenced(reason)) }
+    }
+
+    func setAside(_ id: GroupID) {
+        guard let group = group(id), mustSucceed({ try FenceFacts.setAside(id, in: store) }) != nil else { return }
+        stop(group, because: .fenced(FenceFacts.keptReason))
     }
 
     /// Commits this replica's whole log and makes it the only member. Consensus is broken by that: the caller must

@@ -27,6 +27,8 @@ package enum ShardEvent {
     case forceSoleMember(GroupID, HistoryStart, @Sendable (Result<LogPosition, ClusterError>) -> Void)
     /// Stops every group for this reason, also after a restart.
     case fence(String)
+    /// Stops one replica and keeps it, also after a restart.
+    case setAside(GroupID)
     case verifyDigests(GroupID, deadline: UInt64, ProposalCompletion)
     case snapshotSent(GroupID, to: ReplicaID, succeeded: Bool)
     case snapshotOffer(SnapshotOffer, @Sendable (Result<UInt64, ClusterError>) -> Void)

@@ -5,7 +5,7 @@ package import Sovereignty
 /// the group goes on from the adopted assignment as from any other.
 package struct GroupAdoption: Hashable, Sendable {
     package var rule: Placement
-    /// The replica's assignment. Its departures are the holders that were still leaving.
+    /// The replica's assignment. Its departures are the holders that have yet to leave, or to wipe.
     package var group: DirectoryGroup
     /// The term of the last entry in the replica's log.
     package var lastTerm: UInt64
@@ -23,7 +23,9 @@ package struct GroupAdoption: Hashable, Sendable {
 extension DirectoryState {
     /// What this directory has forgotten of a replica's rows. Nil if that is nothing, or if a recovery or a restore has
     /// abandoned the replica's history.
-    package func adoption(ofGroup id: UInt64, record: PlacementRecord, holders: [Holder], lastTerm: UInt64)
+    package func adoption(
+        ofGroup id: UInt64, record: PlacementRecord, holders: [Holder], former: [FormerHolder], lastTerm: UInt64
+    )
         -> GroupAdoption?
     {
         let name = record.placement.name
@@ -31,7 +33,8 @@ extension DirectoryState {
         let voters = record.assignment.map { presentIncarnations(of: $0.replicas) } ?? admitted
         var row = DirectoryGroup(id: id, placement: name, replicas: voters, version: record.assignment?.version ?? 1)
         row.nonVoters = presentIncarnations(of: record.assignment?.nonVoters ?? [])
-        row.departures = admitted.filter { !row.holders.contains($0) }.map {
+        let unwiped = former.filter { $0.wipe.confirmedAt == nil }.map(\.wipe.replica)
+        row.departures = presentIncarnations(of: admitted + unwiped).filter { !row.holders.contains($0) }.map {
             Departure(node: ReplicaID($0).node, version: row.version, state: .leaving)
         }
         if let known = group(id), !known.hasForgotten(row, lastTerm: lastTerm) { return nil }

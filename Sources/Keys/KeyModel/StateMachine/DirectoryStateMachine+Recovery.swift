@@ -40,8 +40,6 @@ package struct GroupClaim: Hashable, Sendable {
 
 /// The directory's part in restores and recoveries. From feature level `safeRestores` on.
 extension DirectoryStateMachine {
-    /// Terms between two claims of a group, so that elections in an abandoned history never reach the next one.
-    static let claimTermGap: UInt64 = 1000
     /// The most stores that are remembered as lost; the oldest goes first.
     static let maximumLostStores = 1024
 
@@ -62,9 +60,10 @@ extension DirectoryStateMachine {
         if let rival = rival(of: claim, in: group, table: &table) {
             throw Refusal(.groupClaimed, .placement(group.placement), .name(rival.name))
         }
-        // Logs and backups are ranked by their terms, and those of an abandoned lineage are not known here.
-        let abandonedTerms = record.lineage == record.firstLineage ? 0 : record.lineage
-        let term = max(claim.highestTerm, group.founder?.term ?? 0, abandonedTerms) + claimTermGap
+        // Logs and backups are ranked by their terms, and those of an abandoned lineage are not known here. The
+        // date in microseconds grows faster than claims can follow each other.
+        let abandonedTerms = record.lineage == record.firstLineage ? 0 : min(record.lineage, 1 << 48) * 1000
+        let term = max(claim.highestTerm, group.founder?.term ?? 0, abandonedTerms) + Term.historyGap
         group.founder = DirectoryGroup.Founder(replica: claim.replica, term: term)
         table.put(group)
         fence(claim.lost, in: &table)

@@ -49,18 +49,23 @@ struct AdoptCommand: AsyncParsableCommand {
         call.placement = name.text
         call.adopt = true
         let plan = try await send(call, to: node, client)
+        let silent = survey.federation.nodes.map(\.name).filter { survey.answer(of: $0) == nil }
+        let doubt =
+            silent.isEmpty ? [] : ["a later replica may be on \(silent.joined(separator: ", ")), with no answer"]
         guard !plan.voters.isEmpty else {
+            for warning in doubt { Console.complain("WARNING: \(warning)") }
             throw CommandFailure(
                 "there is nothing to adopt: the directory knows the holders that the replica at \(node) names, or the "
                     + "placement was recovered or restored without that replica. See `claviger doctor`")
         }
-        let silent = survey.federation.nodes.map(\.name).filter { survey.answer(of: $0) == nil }
-        let doubt =
-            silent.isEmpty ? [] : ["a later replica may be on \(silent.joined(separator: ", ")), with no answer"]
         var result = Result(node: node, voters: plan.voters, nonVoters: plan.nonVoters, warnings: plan.warnings + doubt)
         guard try consent.isGiven(to: "Adopt", after: result.consequences) else { return result }
         call.fromIndex = replica.lastIndex
         result.adopted = try await send(call, to: node, client).done
+        guard result.adopted else {
+            throw CommandFailure(
+                "somebody else has adopted or recovered the placement meanwhile: see `claviger doctor`")
+        }
         return result
     }
 
@@ -73,7 +78,8 @@ struct AdoptCommand: AsyncParsableCommand {
         }
         let replicas = survey.replicas(named: name.text)
         guard let best = replicas.max(by: { rank($0.node, $0.status) < rank($1.node, $1.status) }) else {
-            throw CommandFailure("no node that answers has a replica of '\(name.text)': start its holders")
+            throw CommandFailure(
+                "no node that answers has a replica of '\(name.text)': check the name, or start its holders")
         }
         guard !isFenced(best.node) else {
             throw CommandFailure(

@@ -11,7 +11,7 @@ import Synchronization
 /// Makes this node's groups what the directory says they should be: creates and wipes replicas, and takes the
 /// steps of the groups that it leads.
 package final class PlacementController: Sendable {
-    private let core: NodeCore
+    let core: NodeCore
     private let didWipe: @Sendable (PlacementName) -> Void
     /// By group: the departure whose wipe has its audit record, so that a confirmation which fails adds no second one.
     private let recorded = Mutex<[UInt64: Departure]>([:])
@@ -36,7 +36,7 @@ package final class PlacementController: Sendable {
             by: PlacementGuard(directory: core.directory, region: core.region.name, locks: core.locks))
     }
 
-    private var own: UInt64 { core.cluster.replica.rawValue }
+    var own: UInt64 { core.cluster.replica.rawValue }
 
     /// Works until cancelled.
     package func run() async {
@@ -92,6 +92,7 @@ package final class PlacementController: Sendable {
             try await createReplica(group, placement: placement, preference: preference, in: state)
         }
         guard let runtime = core.placements[group.placement] else { return .settled }
+        if await isAbandoned(group) { core.cluster.setAside(runtime.group) }
         if preferences.withLock({ $0.updateValue(preference, forKey: id) }) != preference {
             core.cluster.preferLeaders(preference.map { ReplicaID($0) }, of: runtime.group)
         }
@@ -217,7 +218,7 @@ package final class PlacementController: Sendable {
         didWipe(group.placement)
     }
 
-    private func record(_ effect: String, in placement: PlacementName) async throws(KMSError) {
+    func record(_ effect: String, in placement: PlacementName) async throws(KMSError) {
         try await core.serve(.manageNodes, in: core.ownContext) { call in
             call.record.decision = .allow
             call.record.placement = placement.rawValue
@@ -225,30 +226,8 @@ package final class PlacementController: Sendable {
         }
     }
 
-    /// The replica of a placement that a recovered directory has forgotten, and that is in this group's way. It has the
-    /// same name, or after a recovery below feature level 5 the same number.
-    private func forgottenReplica(beside group: DirectoryGroup) -> PlacementRuntime? {
-        if let named = core.placements[group.placement] { return named.group.rawValue == group.id ? nil : named }
-        guard core.cluster.publishedStatus(of: GroupID(group.id)) != nil else { return nil }
-        return core.placements.all.first { $0.group.rawValue == group.id }
-    }
-
-    /// An adoption displaces a group that never worked, and leaves its empty replicas behind.
-    private func removeIfEmpty(_ forgotten: PlacementRuntime, for group: DirectoryGroup) async throws(KMSError)
-        -> NextPass
-    {
-        guard await LogReport.own(forgotten.group, at: core)?.last == .zero,
-            core.materials.epochs.list(of: forgotten.name.rawValue).isEmpty
-        else { throw Self.refusalToRemove(forgotten, for: group) }
-        try await core.cluster.quorumRead(of: GroupID.directory)
-        guard core.directory.state.group(forgotten.group.rawValue)?.placement != forgotten.name else { return .soon }
-        try await removeReplica(
-            of: DirectoryGroup(id: forgotten.group.rawValue, placement: forgotten.name, replicas: []))
-        return .soon
-    }
-
     /// `spared` has the check values of the epoch keys that stay.
-    private func removeReplica(of group: DirectoryGroup, sparing spared: [[UInt8]] = []) async throws(KMSError) {
+    func removeReplica(of group: DirectoryGroup, sparing spared: [[UInt8]] = []) async throws(KMSError) {
         if let runtime = core.placements[group.placement] {
             core.placements.remove(runtime.name)
             runtime.release()
@@ -265,41 +244,6 @@ package final class PlacementController: Sendable {
             throw KMSError(
                 .internalError, "the replica of placement \(group.placement) could not be wiped", cause: error)
         }
-    }
-
-    /// It is an internal error so that it is logged, because only an operator can resolve it.
-    private static func refusalToRemove(_ kept: PlacementRuntime, for group: DirectoryGroup) -> KMSError {
-        KMSError(
-            .internalError,
-            "this node keeps a replica of \(kept.name) that the directory has forgotten, and takes no part in "
-                + "placement \(group.placement): have the directory adopt the replica, or set this disk aside and "
-                + "rejoin the node with an empty one")
-    }
-
-    /// A replica from before the node was fenced is kept for a recovery until another holder leads the placement.
-    private func removeIfSuperseded(_ kept: PlacementRuntime, of group: DirectoryGroup) async throws(KMSError)
-        -> NextPass
-    {
-        // A group that was never reassigned or recovered was created after this replica, and has none of its keys.
-        let isSameGroup = group.version > 1 || group.founder != nil
-        // No recovery has compared the log of a node that the directory does not know as a holder.
-        guard isSameGroup, group.involves(core.cluster.replica.node) else {
-            throw Self.refusalToRemove(kept, for: group)
-        }
-        return try await removeOnceLed(group)
-    }
-
-    private func removeOnceLed(_ group: DirectoryGroup) async throws(KMSError) -> NextPass {
-        for replica in group.holders where replica != own {
-            guard let needed = await NeededEpochKeys.ask(ReplicaID(replica), about: group, from: core),
-                let status = core.cluster.publishedStatus(of: GroupID(group.id)), status.isFenced
-            else { continue }
-            try await record(
-                "fenced replica removed, which ended with entry \(status.lastIndex.rawValue)", in: group.placement)
-            try await removeReplica(of: group, sparing: needed)
-            return .soon
-        }
-        return .after(.seconds(1))
     }
 
     /// Nodes of every jurisdiction write to the directory, so its word alone destroys no key: the group itself must

@@ -67,6 +67,7 @@ extension RecoveryService {
         }
         return core.directory.state.adoption(
             ofGroup: runtime.group.rawValue, record: record, holders: runtime.view.holders,
+            former: runtime.view.lifecycle.formerHolders,
             lastTerm: log.last.term.rawValue)
     }
 

@@ -263,6 +263,7 @@ package final class RecoveryService: Sendable {
         if hasClaims {
             var claim = try claim(of: group, survey)
             claim.revocations = revocations(of: request)
+            start.skipHistoryGap()
             if !request.fencedNode.isEmpty {
                 claim.reinstated = federation.controller.ownEntry
                 start.skipTerms(unknownTo: core.cluster.replica)

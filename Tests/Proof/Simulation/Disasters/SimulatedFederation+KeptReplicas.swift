@@ -81,7 +81,7 @@ extension SimulatedFederation {
     private func adoption(of group: GroupID, at node: SimulatedNode) -> GroupAdoption? {
         guard let view = node.view(of: group), let record = view.placement else { return nil }
         return target.directory.adoption(
-            ofGroup: group.rawValue, record: record, holders: view.holders,
+            ofGroup: group.rawValue, record: record, holders: view.holders, former: view.lifecycle.formerHolders,
             lastTerm: node.lastPosition(of: group).term.rawValue)
     }
 

@@ -81,6 +81,7 @@ extension SimulatedFederation {
         claim.lost = lost.map { GroupClaim.LostReplica(replica: $0.rawValue, nextStore: newStoreID()) }
         var start = HistoryStart(after: highest, lastIndex: last.index)
         if group == SimulationPlan.directory {
+            start.skipHistoryGap()
             start.command = SimulatedManager.payload(.claimGroup(claim))
             return proceed(job, at: node) { self.goOnAlone(with: group, start, at: node) }
         }

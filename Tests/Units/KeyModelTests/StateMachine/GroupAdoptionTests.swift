@@ -28,14 +28,15 @@ struct GroupAdoptionTests {
         return refusal.reason
     }
 
-    /// What follows from a replica with this assignment.
+    /// What follows from a replica with this assignment, which also waits for a wipe at node 6.
     private mutating func adoption(of group: UInt64 = 2, on nodes: [UInt16], leaving: [UInt16] = []) -> GroupAdoption? {
         var state = DirectoryState(nodes: table.nodes())
         state.groups = table.groups()
         var record = PlacementRecord(placement: KeyFixture.placement(), regions: KeyFixture.regions)
         record.assignment = ReplicaAssignment(version: 2, replicas: nodes.map { KeyFixture.replica($0) })
         let holders = (nodes + leaving).map { KeyFixture.holder($0, region: "eu-west") }
-        return state.adoption(ofGroup: group, record: record, holders: holders, lastTerm: 4)
+        let unwiped = FormerHolder(Wipe(replica: KeyFixture.replica(6), node: "n6", region: "r"), oldestEpoch: .first)
+        return state.adoption(ofGroup: group, record: record, holders: holders, former: [unwiped], lastTerm: 4)
     }
 
     @Test("A move is adopted once, and every other holder has to leave") mutating func move() throws {
@@ -46,7 +47,7 @@ struct GroupAdoptionTests {
         #expect(outcomes == [nil, .groupChanged])
         #expect(group?.nodes == [2, 3, 4])
         #expect(group?.version == 3)
-        #expect(group?.departures == [1, 5].map { Departure(node: $0, version: 3, state: .leaving) })
+        #expect(group?.departures == [1, 5, 6].map { Departure(node: $0, version: 3, state: .leaving) })
     }
 
     @Test("A replica that merely lags has nothing to adopt") mutating func lag() {

@@ -86,12 +86,12 @@ struct GroupClaimTests {
         _ = directory.apply(.claimGroup(claim))
         _ = directory.apply(.claimGroup(Self.claim(by: 3, lastTerm: 4)))
         #expect(directory.table.cluster()?.nextGroup == UInt64(date))
-        #expect(directory.table.group(2)?.founder?.term == 1004)
+        #expect(directory.table.group(2)?.founder?.term == 2_000_004)
 
         claim.reinstated = DirectoryTests.node(3)
         _ = directory.apply(.claimGroup(claim))
         _ = directory.apply(.claimGroup(Self.claim(by: 3, lastTerm: 4)))
-        #expect(directory.table.group(2)?.founder?.term == UInt64(date) + 1000)
+        #expect(directory.table.group(2)?.founder?.term == 1_800_000_002_000_000)
     }
 
     @Test("A restore adds revocations, removes none, and never gives up a store that a node has")

@@ -1,0 +1,75 @@
+import Cluster
+import KeyCrypto
+import KeyModel
+import KeyReplication
+import Raft
+import ServiceCore
+
+/// Replicas that take no part after a recovery. Each may have the only copy of a key, so in doubt it stays.
+extension PlacementController {
+    /// Whether the group was recovered or restored without this replica, whose node the directory had forgotten as a
+    /// holder and so has not fenced.
+    func isAbandoned(_ group: DirectoryGroup) async -> Bool {
+        guard let founder = group.founder, !group.involves(core.cluster.replica.node),
+            let last = await LogReport.own(GroupID(group.id), at: core)?.last
+        else { return false }
+        return last != .zero && last.term.rawValue < founder.term
+    }
+
+    /// The replica of a placement that a recovered directory has forgotten, and that is in this group's way. It has the
+    /// same name, or after a recovery below feature level 5 the same number.
+    func forgottenReplica(beside group: DirectoryGroup) -> PlacementRuntime? {
+        if let named = core.placements[group.placement] { return named.group.rawValue == group.id ? nil : named }
+        guard core.cluster.publishedStatus(of: GroupID(group.id)) != nil else { return nil }
+        return core.placements.all.first { $0.group.rawValue == group.id }
+    }
+
+    /// An adoption displaces a group that never worked, and leaves its empty replicas behind.
+    func removeIfEmpty(_ forgotten: PlacementRuntime, for group: DirectoryGroup) async throws(KMSError)
+        -> NextPass
+    {
+        guard await LogReport.own(forgotten.group, at: core)?.last == .zero,
+            core.materials.epochs.list(of: forgotten.name.rawValue).isEmpty
+        else { throw Self.refusalToRemove(forgotten, for: group) }
+        try await core.cluster.quorumRead(of: GroupID.directory)
+        guard core.directory.state.group(forgotten.group.rawValue)?.placement != forgotten.name else { return .soon }
+        try await removeReplica(
+            of: DirectoryGroup(id: forgotten.group.rawValue, placement: forgotten.name, replicas: []))
+        return .soon
+    }
+
+    /// It is an internal error so that it is logged, because only an operator can resolve it.
+    static func refusalToRemove(_ kept: PlacementRuntime, for group: DirectoryGroup) -> KMSError {
+        KMSError(
+            .internalError,
+            "this node keeps a replica of \(kept.name) that the directory has forgotten, and takes no part in "
+                + "placement \(group.placement): have the directory adopt the replica, or set this disk aside and "
+                + "rejoin the node with an empty one")
+    }
+
+    /// A replica from before the node was fenced is kept for a recovery until another holder leads the placement.
+    func removeIfSuperseded(_ kept: PlacementRuntime, of group: DirectoryGroup) async throws(KMSError)
+        -> NextPass
+    {
+        // A group that was never reassigned or recovered was created after this replica, and has none of its keys.
+        let isSameGroup = group.version > 1 || group.founder != nil
+        // No recovery has compared the log of a node that the directory does not know as a holder.
+        guard isSameGroup, group.involves(core.cluster.replica.node) else {
+            throw Self.refusalToRemove(kept, for: group)
+        }
+        return try await removeOnceLed(group)
+    }
+
+    func removeOnceLed(_ group: DirectoryGroup) async throws(KMSError) -> NextPass {
+        for replica in Set(group.holders + group.previous).sorted() where replica != own {
+            guard let needed = await NeededEpochKeys.ask(ReplicaID(replica), about: group, from: core),
+                let status = core.cluster.publishedStatus(of: GroupID(group.id)), status.isFenced
+            else { continue }
+            try await record(
+                "fenced replica removed, which ended with entry \(status.lastIndex.rawValue)", in: group.placement)
+            try await removeReplica(of: group, sparing: needed)
+            return .soon
+        }
+        return .after(.seconds(1))
+    }
+}
