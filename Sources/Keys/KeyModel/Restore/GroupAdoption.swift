@@ -25,9 +25,7 @@ extension DirectoryState {
     /// abandoned the replica's history.
     package func adoption(
         ofGroup id: UInt64, record: PlacementRecord, holders: [Holder], former: [FormerHolder], lastTerm: UInt64
-    )
-        -> GroupAdoption?
-    {
+    ) -> GroupAdoption? {
         let name = record.placement.name
         let admitted = presentIncarnations(of: holders.map(\.replica))
         let voters = record.assignment.map { presentIncarnations(of: $0.replicas) } ?? admitted

@@ -31,19 +31,7 @@ extension DirectoryStateMachine {
     private static func adoptedRule<Table: DirectoryTable>(
         _ rule: Placement, in table: inout Table
     ) throws(Refusal) -> Placement {
-        let candidates = DirectoryState(nodes: table.nodes()).candidates
-        if let problem = rule.problems(regions: table.regions(), nodes: candidates).first {
-            throw Refusal(.invalidPlacement, .placement(rule.name), .detail(problem))
-        }
-        guard let present = table.placement(rule.name) else {
-            guard table.placements().count < maximumPlacements else {
-                throw Refusal(.tooManyPlacements, .count(maximumPlacements))
-            }
-            return rule
-        }
-        guard present.allowedJurisdictions == rule.allowedJurisdictions else {
-            throw Refusal(.directoryJurisdictionsFixed, .placement(rule.name))
-        }
+        guard let present = try checkRule(rule, in: &table) else { return rule }
         guard present.version < .max else { throw Refusal(.placementVersionExhausted) }
         var next = rule
         next.version = max(rule.version, present.version) + 1

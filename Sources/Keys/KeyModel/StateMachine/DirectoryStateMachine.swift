@@ -146,10 +146,10 @@ package enum DirectoryStateMachine {
         }
     }
 
-    private static func put<Table: DirectoryTable>(
-        _ placement: Placement, record: ClusterRecord, in table: inout Table
-    ) throws(Refusal) -> DirectoryOutcome {
-        try placement.validateGoal(atLevel: record.featureLevel)
+    /// Checks that the directory can take this rule. Returns the one that it replaces, or nil for a new placement.
+    static func checkRule<Table: DirectoryTable>(
+        _ placement: Placement, in table: inout Table
+    ) throws(Refusal) -> Placement? {
         let candidates = DirectoryState(nodes: table.nodes()).candidates
         if let problem = placement.problems(regions: table.regions(), nodes: candidates).first {
             throw Refusal(.invalidPlacement, .placement(placement.name), .detail(problem))
@@ -158,13 +158,23 @@ package enum DirectoryStateMachine {
             guard table.placements().count < maximumPlacements else {
                 throw Refusal(.tooManyPlacements, .count(maximumPlacements))
             }
+            return nil
+        }
+        guard present.allowedJurisdictions == placement.allowedJurisdictions else {
+            throw Refusal(.directoryJurisdictionsFixed, .placement(placement.name))
+        }
+        return present
+    }
+
+    private static func put<Table: DirectoryTable>(
+        _ placement: Placement, record: ClusterRecord, in table: inout Table
+    ) throws(Refusal) -> DirectoryOutcome {
+        try placement.validateGoal(atLevel: record.featureLevel)
+        guard let present = try checkRule(placement, in: &table) else {
             var first = placement
             first.version = 1
             table.put(first)
             return .placement(first)
-        }
-        guard present.allowedJurisdictions == placement.allowedJurisdictions else {
-            throw Refusal(.directoryJurisdictionsFixed, .placement(placement.name))
         }
         if placement.survive.covers(.cloud), let problem = table.layout().problem(raisingGoalTo: placement) {
             throw problem

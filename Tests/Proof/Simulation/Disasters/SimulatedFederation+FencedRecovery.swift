@@ -106,6 +106,7 @@ extension SimulatedFederation {
         let command = DirectoryCommand(.claimGroup(claim), header: SimulatedManager.header(at: node.clock.date(now)))
         var start = HistoryStart(
             after: status.term, lastIndex: last.index, command: DirectoryCommandCodec.encode(command))
+        start.skipHistoryGap()
         start.skipTerms(unknownTo: node.replica)
         record(.management, node, about: group, "go on alone, although fenced")
         if plan.faults.contains(.writeCrashes), random.draw(below: 3) == 0 {
