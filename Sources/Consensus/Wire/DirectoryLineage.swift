@@ -4,14 +4,19 @@ package struct DirectoryLineage: Hashable, Sendable {
     package let first: UInt64
     /// It rises when a recovery continues from a fenced node.
     package let present: UInt64
+    /// The date of the directory's last recovery, or zero. It tells apart two recoveries of the same log.
+    package let recovery: UInt64
 
-    /// Nil if a number is zero, as below feature level 5.
-    package init?(first: UInt64, present: UInt64) {
+    /// Nil if `first` or `present` is zero, as below feature level 5.
+    package init?(first: UInt64, present: UInt64, recovery: UInt64 = 0) {
         guard first != 0, present != 0 else { return nil }
         self.first = first
         self.present = present
+        self.recovery = recovery
     }
 
-    /// Whether a recovery has given up the other history for this one.
-    package func succeeds(_ other: DirectoryLineage) -> Bool { first == other.first && present > other.present }
+    /// Whether this history comes from a later recovery, which has continued the other one or given it up.
+    package func succeeds(_ other: DirectoryLineage) -> Bool {
+        first == other.first && (present, recovery) > (other.present, other.recovery)
+    }
 }

@@ -47,6 +47,12 @@ extension FederationService {
     }
 
     private func fencedStore(of node: DirectoryNode) throws(KMSError) -> [UInt8] {
+        // A learner that followed a forgotten recovery is fenced, although the directory has it in service.
+        if let disk = core.cluster.peerDisks.abandonedDisk(of: node.number),
+            disk.store == node.storeID || disk.incarnation > node.incarnation
+        {
+            return disk.store
+        }
         guard node.incarnation > 1, !node.hasJoined else {
             throw KMSError(
                 reason: .nodeNotFenced, "node \(node.name) is not fenced: start it, and it continues with its stores")

@@ -70,11 +70,11 @@ struct PeerDiskRegistryTests {
         #expect(disks.judge(Self.hello(1, disk: 1)).refusal == nil)
     }
 
-    private func consult(lineage: UInt64) {
+    private func consult(lineage: UInt64, recoveries: [UInt64] = []) {
         var knowledge = PeerDiskRegistry.Directory { [directory] _ in directory.entry.withLock { $0 } }
         knowledge.isSuperseded = { $0.first == 4 }
         knowledge.removedNode = { _ in 7 }
-        knowledge.lineage = { (lineage, lineage) }
+        knowledge.lineage = { (lineage, lineage, recoveries) }
         disks.consult(knowledge)
     }
 
@@ -127,7 +127,7 @@ struct PeerDiskRegistryTests {
     @Test("A disk of a history that was given up is fenced, whatever its incarnation", arguments: 1...3, [2, 9])
     func earlierLineage(incarnation: Int, disk: UInt8) throws {
         var knowledge = PeerDiskRegistry.Directory { [directory] _ in directory.entry.withLock { $0 } }
-        knowledge.lineage = { (10, 11) }
+        knowledge.lineage = { (10, 11, [11]) }
         disks.consult(knowledge)
         directory.name(2, disk: 2)
         let refusal = try #require(disks.judge(Self.hello(UInt16(incarnation), disk: disk, lineage: 10)).refusal)
@@ -143,6 +143,42 @@ struct PeerDiskRegistryTests {
         #expect(disks.judge(reinstated).refusal?.isFence == true)
         reinstated.lineage = DirectoryLineage(first: 10, present: 11)
         #expect(disks.judge(reinstated).refusal == nil)
+    }
+
+    private func judge(_ incarnation: UInt16, disk: UInt8, recovery: UInt64) -> DiskRefusal.Cause? {
+        var hello = Self.hello(incarnation, disk: disk)
+        hello.lineage = DirectoryLineage(first: 10, present: 10, recovery: recovery)
+        return disks.judge(hello).refusal?.cause
+    }
+
+    @Test("A node that lags behind a recovery is let in, and one that went through a forgotten recovery is fenced")
+    func forgottenRecovery() {
+        consult(lineage: 10, recoveries: [20, 40])
+        directory.name(1, disk: 1)
+        #expect([0, 20, 30, 40, 50].map { judge(1, disk: 1, recovery: $0) } == [nil, nil, .abandoned, nil, nil])
+    }
+
+    @Test("A disk whose rejoin was forgotten is fenced, and the next one may have its incarnation")
+    func forgottenRejoin() {
+        consult(lineage: 10)
+        directory.name(2, disk: 9)
+        #expect(judge(2, disk: 9, recovery: 0) == nil)
+        consult(lineage: 10, recoveries: [20])
+        directory.name(2, disk: 2)
+        #expect(judge(1, disk: 1, recovery: 0) == .fenced(incarnation: 1, newest: 2))
+        #expect(judge(3, disk: 8, recovery: 0) == .abandoned)
+        #expect(judge(2, disk: 2, recovery: 20) == nil)
+        #expect(judge(2, disk: 9, recovery: 0) == .abandoned)
+        directory.name(3, disk: 9)
+        #expect(judge(2, disk: 9, recovery: 0) == .abandoned)
+    }
+
+    @Test("The fences of one recovery do not apply to the survivor of a later one")
+    func laterRecovery() {
+        consult(lineage: 10, recoveries: [20])
+        directory.name(2, disk: 2)
+        #expect(judge(1, disk: 1, recovery: 0) == .fenced(incarnation: 1, newest: 2))
+        #expect(judge(1, disk: 1, recovery: 30) == nil)
     }
 
     @Test("A node that starts knows its lineage before its directory does")

@@ -11,7 +11,7 @@ package struct DiskRefusal: Hashable, Sendable {
         case doubtful
         /// The disk is from before the federation was set up anew and restored.
         case superseded
-        /// The disk has a directory that a recovery from a fenced node has given up.
+        /// The disk has a directory that a recovery has given up.
         case abandoned
         /// The two nodes belong to different setups of the federation, and neither knows which one is in use.
         case otherSetup
@@ -53,7 +53,7 @@ package struct DiskRefusal: Hashable, Sendable {
                 "replaced-disk: \(node) came with another disk before the directory here knows its seat"
             case .otherSetup: "replaced-disk: \(node) and its peer have disks from different setups of the federation"
             case .superseded: "fenced: \(node) has a disk from before the federation was restored"
-            case .abandoned: "fenced: \(node) has a disk from before the recovery from a fenced node"
+            case .abandoned: "fenced: \(node) has a disk that a recovery of the directory has given up"
             case .removed(let number): "fenced: \(node) was removed from the federation as number \(number)"
             }
         return offer.map { "\(reason)\(isConfirmed ? " confirmed" : "") seat=\($0.text)" } ?? reason

@@ -10,12 +10,18 @@ struct DiskSighting {
     /// As a store keeps it.
     var fact: [UInt8] { store + (lineage?.fact ?? []) }
 
-    /// A node with an empty disk may have met a disk of another history, which says nothing about this one.
+    /// A recovered directory may have forgotten an incarnation, and gives it again. So earlier sightings do not count.
     func counts(in other: DirectoryLineage?) -> Bool {
+        guard let other else { return true }
+        return belongs(to: other) && lineage?.recovery ?? 0 == other.recovery
+    }
+
+    /// A node with an empty disk may have met a disk of another lineage, which says nothing about this one.
+    func belongs(to other: DirectoryLineage?) -> Bool {
         guard let other else { return true }
         // Two empty disks may have met in the history that a recovery from a fenced node has given up.
         guard let lineage else { return other.present == other.first }
-        return lineage == other
+        return lineage.first == other.first && lineage.present == other.present
     }
 }
 
@@ -28,10 +34,10 @@ extension DiskSighting {
 
 extension DirectoryLineage {
     /// As a store keeps it.
-    var fact: [UInt8] { [UInt8](bigEndian: first) + [UInt8](bigEndian: present) }
+    var fact: [UInt8] { [first, present, recovery].flatMap { [UInt8](bigEndian: $0) } }
 
     init?(fact: [UInt8]) {
-        guard fact.count == 16 else { return nil }
-        self.init(first: fact.bigEndian(at: 0), present: fact.bigEndian(at: 8))
+        guard fact.count == 24 else { return nil }
+        self.init(first: fact.bigEndian(at: 0), present: fact.bigEndian(at: 8), recovery: fact.bigEndian(at: 16))
     }
 }

@@ -31,8 +31,8 @@ package final class PeerDiskRegistry: Sendable {
         package var isConfirmed: @Sendable () -> Bool = { false }
         /// The number of the last removed node with this name.
         package var removedNode: @Sendable (_ name: String) -> UInt16? = { _ in nil }
-        /// The numbers of a `DirectoryLineage`; nil before the directory has a record.
-        package var lineage: @Sendable () -> (first: UInt64, present: UInt64)? = { nil }
+        /// The numbers of a `DirectoryLineage`, with all recoveries that it continues; nil before there is a record.
+        package var lineage: @Sendable () -> (first: UInt64, present: UInt64, recoveries: [UInt64])? = { nil }
 
         package init(entry: @escaping @Sendable (UInt16) -> Entry?) { self.entry = entry }
     }
@@ -90,8 +90,10 @@ package final class PeerDiskRegistry: Sendable {
     /// The directory's lineage, or the stored one while the directory is behind it.
     package var lineage: DirectoryLineage? {
         let stored = state.withLock { $0.storedLineage }
-        let numbers = state.withLock { $0.directory }.lineage()
-        guard let present = numbers.flatMap(DirectoryLineage.init(first:present:)) else { return stored }
+        let present = state.withLock { $0.directory }.lineage().flatMap {
+            DirectoryLineage(first: $0.first, present: $0.present, recovery: $0.recoveries.last ?? 0)
+        }
+        guard let present else { return stored }
         return stored?.succeeds(present) == true ? stored : present
     }
 
@@ -126,7 +128,7 @@ package final class PeerDiskRegistry: Sendable {
         if !isPresent, directory.isSuperseded(hello.store) { return (DiskRefusal(.superseded, of: hello.node), false) }
         if isStranger(hello, entry: entry) { return (DiskRefusal(.otherSetup, of: hello.node), false) }
         let offer = entry.flatMap { !$0.isTaken && $0.offer.incarnation > incarnation ? $0.offer : nil }
-        let isAbandoned = isOfEarlierLineage(hello)
+        let isAbandoned = isOfEarlierLineage(hello) || isForgotten(hello, named: entry?.offer, by: directory)
         state.withLock { $0.abandoned[node] = isAbandoned ? disk : nil }
         if isAbandoned { return (DiskRefusal(.abandoned, of: hello.node, offer: offer), false) }
         return state.withLock { state in
@@ -137,7 +139,8 @@ package final class PeerDiskRegistry: Sendable {
             if incarnation < newest {
                 // A fence stops a node for good. Another disk than the one that was fenced is an empty one, or belongs
                 // to a federation that was set up anew, and then this node is the outdated one.
-                let isOtherDisk = known != nil && known != hello.store
+                let met = state.sightings[hello.replica]
+                let isOtherDisk = met?.belongs(to: history) == true && met?.store != hello.store
                 let cause: DiskRefusal.Cause =
                     isOtherDisk ? .replaced : .fenced(incarnation: incarnation, newest: newest)
                 return (DiskRefusal(cause, of: hello.node, offer: offer), false)
@@ -173,7 +176,21 @@ package final class PeerDiskRegistry: Sendable {
 
     /// The abandoned history may have given the peer any incarnation, and a vote with which it would take the lead.
     private func isOfEarlierLineage(_ hello: PeerHello) -> Bool {
-        hello.lineage.map { lineage?.succeeds($0) == true } ?? false
+        guard let other = hello.lineage, let own = lineage else { return false }
+        return own.first == other.first && own.present > other.present
+    }
+
+    /// Whether the peer went through a recovery or a rejoin that the directory has lost in a later recovery. That one
+    /// may have given the peer's incarnation to another disk, so a comparison of incarnations would not fence it.
+    private func isForgotten(_ hello: PeerHello, named: RejoinOffer?, by directory: Directory) -> Bool {
+        guard let other = hello.lineage, let own = directory.lineage(),
+            (other.first, other.present) == (own.first, own.present), other.recovery < own.recoveries.last ?? 0
+        else { return false }
+        guard other.recovery == 0 || own.recoveries.contains(other.recovery) else { return true }
+        let disk = RejoinOffer(incarnation: hello.replica.incarnation, store: hello.store)
+        guard let named, named != disk else { return false }
+        // The disk stays known as abandoned while it is offered a higher incarnation.
+        return disk.incarnation >= named.incarnation || abandonedDisk(of: hello.replica.node) == disk
     }
 
     /// An incarnation that the directory here does not know yet. It may lead the directory's group and be the only one

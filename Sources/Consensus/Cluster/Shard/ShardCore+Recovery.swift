@@ -16,15 +16,6 @@ package struct HistoryStart: Sendable {
         self.lastIndex = lastIndex
         self.command = command
     }
-
-    /// For the directory, which has nobody to give it a term as a claim does for a placement.
-    package mutating func skipHistoryGap() { term = Term(term.rawValue + Term.historyGap) }
-
-    /// A fenced node does not know the terms of the history that it gives up, and equal terms would make different logs
-    /// look alike. The gap depends on its number, so that two fenced nodes differ as well.
-    package mutating func skipTerms(unknownTo fenced: ReplicaID) {
-        term = Term(term.rawValue + 500 * Term.historyGap * UInt64(fenced.node))
-    }
 }
 
 extension ShardGroup {

@@ -16,6 +16,7 @@ extension PeerHello: WireValue {
         proto.sealingKey = Data(sealingKey)
         proto.lineage = lineage?.present ?? 0
         proto.firstLineage = lineage?.first ?? 0
+        proto.recovery = lineage?.recovery ?? 0
         return proto
     }
 
@@ -27,7 +28,7 @@ extension PeerHello: WireValue {
             cluster: [UInt8](proto.cluster), replica: ReplicaID(proto.replica), store: [UInt8](proto.store),
             node: proto.node, region: proto.region, protocolRange: proto.protocolLow...proto.protocolHigh,
             sealingKey: [UInt8](proto.sealingKey))
-        lineage = DirectoryLineage(first: proto.firstLineage, present: proto.lineage)
+        lineage = DirectoryLineage(first: proto.firstLineage, present: proto.lineage, recovery: proto.recovery)
         try checkShape()
     }
 

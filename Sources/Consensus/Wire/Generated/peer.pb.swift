@@ -53,6 +53,8 @@ package nonisolated struct ProtoHello: Sendable {
 
   package var firstLineage: UInt64 = 0
 
+  package var recovery: UInt64 = 0
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -422,7 +424,7 @@ fileprivate nonisolated let _protobuf_package = "claviger.wire"
 
 nonisolated extension ProtoHello: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".Hello"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}cluster\0\u{1}replica\0\u{1}store\0\u{1}node\0\u{1}region\0\u{3}protocol_low\0\u{3}protocol_high\0\u{3}sealing_key\0\u{1}lineage\0\u{3}first_lineage\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}cluster\0\u{1}replica\0\u{1}store\0\u{1}node\0\u{1}region\0\u{3}protocol_low\0\u{3}protocol_high\0\u{3}sealing_key\0\u{1}lineage\0\u{3}first_lineage\0\u{1}recovery\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -440,6 +442,7 @@ nonisolated extension ProtoHello: SwiftProtobuf.Message, SwiftProtobuf._MessageI
       case 8: try { try decoder.decodeSingularBytesField(value: &self.sealingKey) }()
       case 9: try { try decoder.decodeSingularUInt64Field(value: &self.lineage) }()
       case 10: try { try decoder.decodeSingularUInt64Field(value: &self.firstLineage) }()
+      case 11: try { try decoder.decodeSingularUInt64Field(value: &self.recovery) }()
       default: break
       }
     }
@@ -476,6 +479,9 @@ nonisolated extension ProtoHello: SwiftProtobuf.Message, SwiftProtobuf._MessageI
     if self.firstLineage != 0 {
       try visitor.visitSingularUInt64Field(value: self.firstLineage, fieldNumber: 10)
     }
+    if self.recovery != 0 {
+      try visitor.visitSingularUInt64Field(value: self.recovery, fieldNumber: 11)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -490,6 +496,7 @@ nonisolated extension ProtoHello: SwiftProtobuf.Message, SwiftProtobuf._MessageI
     if lhs.sealingKey != rhs.sealingKey {return false}
     if lhs.lineage != rhs.lineage {return false}
     if lhs.firstLineage != rhs.firstLineage {return false}
+    if lhs.recovery != rhs.recovery {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -15,7 +15,7 @@ extension DirectoryState {
     /// The holders that an abandoned directory admitted, under an incarnation that this one has given to another disk
     /// or has yet to give. A group with such rows would credit that disk with epoch keys that it never got.
     package func holdersOfAbandonedLineage(among holders: [Holder]) -> [Holder] {
-        guard let cluster, cluster.lineage != cluster.firstLineage else { return [] }
+        guard cluster?.recoveries.isEmpty == false else { return [] }
         return holders.filter { holder in
             guard let entry = node(ReplicaID(holder.replica).node), !entry.isRemoved else { return false }
             return holder.replica > entry.replica

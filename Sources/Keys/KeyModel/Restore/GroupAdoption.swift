@@ -1,5 +1,5 @@
 import Raft
-package import Sovereignty
+import Sovereignty
 
 /// What a replica tells a recovered directory that has forgotten its placement, or a move of it. No log is changed:
 /// the group goes on from the adopted assignment as from any other.

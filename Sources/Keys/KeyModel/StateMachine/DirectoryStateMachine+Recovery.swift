@@ -60,10 +60,7 @@ extension DirectoryStateMachine {
         if let rival = rival(of: claim, in: group, table: &table) {
             throw Refusal(.groupClaimed, .placement(group.placement), .name(rival.name))
         }
-        // Logs and backups are ranked by their terms, and those of an abandoned lineage are not known here. The
-        // date in microseconds grows faster than claims can follow each other.
-        let abandonedTerms = record.lineage == record.firstLineage ? 0 : min(record.lineage, 1 << 48) * 1000
-        let term = max(claim.highestTerm, group.founder?.term ?? 0, abandonedTerms) + Term.historyGap
+        let term = max(claim.highestTerm, group.founder?.term ?? 0, record.highestForgottenTerm) + Term.historyGap
         group.founder = DirectoryGroup.Founder(replica: claim.replica, term: term)
         table.put(group)
         fence(claim.lost, in: &table)
@@ -86,14 +83,10 @@ extension DirectoryStateMachine {
         _ claim: GroupClaim, record: ClusterRecord, in table: inout Table
     ) throws(Refusal) -> DirectoryOutcome {
         if let problem = claim.reinstated?.problem { throw problem }
-        var next = record
+        var next = record.recovered(by: claim, at: record.clock)
         next.revocations = try record.revocations(adding: claim.revocations)
-        // The lost entries may have created groups. A replica of one of them must never pass for a new group's.
-        next.nextGroup = max(record.nextGroup, UInt64(clamping: record.clock))
         if let node = claim.reinstated {
             table.put(node)
-            // Clients compare incarnations within one lineage, and those of this one have gone back.
-            next.lineage = max(record.lineage &+ 1, UInt64(clamping: record.clock))
             // A kept replica follows only assignments that are newer than those of the abandoned directory.
             for var group in table.groups() where group.version < next.lineage {
                 group.version = next.lineage

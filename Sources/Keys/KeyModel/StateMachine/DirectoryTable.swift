@@ -58,6 +58,8 @@ package struct ClusterRecord: Hashable, Sendable {
     package var lineage: UInt64 = 0
     /// The lineage before any recovery from a fenced node changed it.
     package var firstLineage: UInt64 = 0
+    /// The dates of the recoveries that this directory went through, oldest first.
+    package var recoveries: [UInt64] = []
     /// The ids of the stores that nodes had before the federation was set up anew, oldest first.
     package var lostStores: [[UInt8]] = []
     /// The backup whose policies are being installed; empty for none.

@@ -98,6 +98,7 @@ extension ClusterRecord: StoredRow {
         revocations = proto.revocations.map(Revocation.init(_:))
         lineage = proto.lineage
         firstLineage = proto.hasFirstLineage ? proto.firstLineage : lineage
+        recoveries = proto.recoveries
         lostStores = proto.lostStores.map { [UInt8]($0) }
         restoringPolicies = proto.restoringPolicies
     }
@@ -112,6 +113,7 @@ extension ClusterRecord: StoredRow {
         row.revocations = revocations.map(\.proto)
         row.lineage = lineage
         if firstLineage != lineage { row.firstLineage = firstLineage }
+        row.recoveries = recoveries
         row.lostStores = lostStores.map { Data($0) }
         row.restoringPolicies = restoringPolicies
         // The first level is not written: programs that know no other read these rows too.

@@ -3241,6 +3241,8 @@ package nonisolated struct ProtoClusterRow: Sendable {
   /// Clears the value of `firstLineage`. Subsequent reads from it will return its default value.
   package mutating func clearFirstLineage() {self._firstLineage = nil}
 
+  package var recoveries: [UInt64] = []
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -9299,7 +9301,7 @@ nonisolated extension ProtoRevocationRow: SwiftProtobuf.Message, SwiftProtobuf._
 
 nonisolated extension ProtoClusterRow: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".ClusterRow"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}cluster\0\u{1}operators\0\u{3}next_group\0\u{1}clock\0\u{3}feature_level\0\u{1}voters\0\u{2}\"revocations\0\u{1}lineage\0\u{3}lost_stores\0\u{3}restoring_policies\0\u{3}first_lineage\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}cluster\0\u{1}operators\0\u{3}next_group\0\u{1}clock\0\u{3}feature_level\0\u{1}voters\0\u{2}\"revocations\0\u{1}lineage\0\u{3}lost_stores\0\u{3}restoring_policies\0\u{3}first_lineage\0\u{1}recoveries\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -9318,6 +9320,7 @@ nonisolated extension ProtoClusterRow: SwiftProtobuf.Message, SwiftProtobuf._Mes
       case 42: try { try decoder.decodeRepeatedBytesField(value: &self.lostStores) }()
       case 43: try { try decoder.decodeSingularStringField(value: &self.restoringPolicies) }()
       case 44: try { try decoder.decodeSingularUInt64Field(value: &self._firstLineage) }()
+      case 45: try { try decoder.decodeRepeatedUInt64Field(value: &self.recoveries) }()
       default: break
       }
     }
@@ -9361,6 +9364,9 @@ nonisolated extension ProtoClusterRow: SwiftProtobuf.Message, SwiftProtobuf._Mes
     try { if let v = self._firstLineage {
       try visitor.visitSingularUInt64Field(value: v, fieldNumber: 44)
     } }()
+    if !self.recoveries.isEmpty {
+      try visitor.visitPackedUInt64Field(value: self.recoveries, fieldNumber: 45)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -9376,6 +9382,7 @@ nonisolated extension ProtoClusterRow: SwiftProtobuf.Message, SwiftProtobuf._Mes
     if lhs.lostStores != rhs.lostStores {return false}
     if lhs.restoringPolicies != rhs.restoringPolicies {return false}
     if lhs._firstLineage != rhs._firstLineage {return false}
+    if lhs.recoveries != rhs.recoveries {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -260,15 +260,11 @@ package final class RecoveryService: Sendable {
         let group = GroupID.directory
         let voters = await federation.members().voters
         var start = HistoryStart(after: Self.highestTerm(in: survey), lastIndex: survey.survivors[0].log.last.index)
-        if hasClaims {
+        if hasClaims, let record = federation.directory.cluster {
             var claim = try claim(of: group, survey)
             claim.revocations = revocations(of: request)
-            start.skipHistoryGap()
-            if !request.fencedNode.isEmpty {
-                claim.reinstated = federation.controller.ownEntry
-                start.skipTerms(unknownTo: core.cluster.replica)
-            }
-            start.command = DirectoryCommandCodec.encode(DirectoryCommand(.claimGroup(claim), header: header(context)))
+            if !request.fencedNode.isEmpty { claim.reinstated = federation.controller.ownEntry }
+            start.claimDirectory(claim, of: record, header: header(context))
         }
         try await goOnAlone(with: group, start)
         do {

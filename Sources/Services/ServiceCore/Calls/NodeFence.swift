@@ -24,7 +24,7 @@ package final class NodeFence: Sendable {
                 isTaken: entry.incarnation == 1 || entry.hasJoined)
         }
         knowledge.isSuperseded = { directory.state.cluster?.lostStores.contains($0) ?? false }
-        knowledge.lineage = { directory.state.cluster.map { ($0.firstLineage, $0.lineage) } }
+        knowledge.lineage = { directory.state.cluster.map { ($0.firstLineage, $0.lineage, $0.recoveries) } }
         knowledge.removedNode = { name in
             let state = directory.state
             return state.nodes.last { $0.isRemoved && $0.name == name }?.number
@@ -83,11 +83,13 @@ package final class NodeFence: Sendable {
         let replicas: [UInt64]
         let lostStores: [[UInt8]]
         let lineage: UInt64?
+        let recovery: UInt64?
 
         init(_ state: DirectoryState) {
             replicas = state.nodes.map(\.replica)
             lostStores = state.cluster?.lostStores ?? []
             lineage = state.cluster?.lineage
+            recovery = state.cluster?.recoveries.last
         }
     }
 }

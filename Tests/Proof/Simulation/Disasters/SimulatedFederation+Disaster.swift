@@ -80,7 +80,8 @@ extension SimulatedFederation {
             }
         }
         if plan.faults.contains(.fencedRecoveries) {
-            disaster.fencedRecovery = FencedRecovery(from: node(lost[random.draw(below: lost.count)]))
+            let source = node(lost[random.draw(below: lost.count)])
+            disaster.fencedRecovery = FencedRecovery(from: source, isUnaware: random.draw(below: 4) == 0)
         }
         let returnsAt = now + milliseconds(100..<6000)
         for number in lost { lose(node(number), among: lost, returningAt: returnsAt) }
@@ -131,7 +132,8 @@ extension SimulatedFederation {
     func lose(_ node: SimulatedNode, among lost: [Int], returningAt time: UInt64) {
         giveUp(node, among: lost)
         let isNeeded = disaster.fencedRecovery?.needs(node) == true
-        guard plan.faults.contains(.returningDisks), isNeeded || random.draw(below: 8) > 0 else {
+        let staysAway = disaster.fencedRecovery?.isUnaware(node) == true
+        guard plan.faults.contains(.returningDisks), !staysAway, isNeeded || random.draw(below: 8) > 0 else {
             return disaster.losses.append(Disaster.Loss(node: node, returnsAt: nil, meetsAt: nil))
         }
         let returnsAt = time + milliseconds(0..<500)

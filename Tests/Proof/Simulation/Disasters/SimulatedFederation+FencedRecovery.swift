@@ -5,7 +5,7 @@ import Raft
 import Sovereignty
 import Wire
 
-/// How far operators have come with `placement recover --directory --from-fenced`.
+/// How far operators have come with a second recovery of the directory, from a node that the first one gave up.
 final class FencedRecovery {
     enum Stage {
         /// The first recovery has yet to fence the source, or its survivors still run.
@@ -18,12 +18,19 @@ final class FencedRecovery {
 
     /// The fenced node from which the directory continues.
     let source: SimulatedNode
+    /// Whether the source never learns of its fence. Operators then recover from it without `--from-fenced`.
+    let isUnaware: Bool
     let job = Disaster.Job(group: SimulationPlan.directory, principal: "spiffe://simulation/operator/ann")
     var stage = Stage.ahead
     /// The holders that have yet to rejoin with their stores.
     var returning: [SimulatedNode] = []
 
-    init(from source: SimulatedNode) { self.source = source }
+    init(from source: SimulatedNode, isUnaware: Bool) {
+        self.source = source
+        self.isUnaware = isUnaware
+    }
+
+    func isUnaware(_ node: SimulatedNode) -> Bool { isUnaware && node === source }
 
     /// Whether the node's disk must not be replaced.
     func needs(_ node: SimulatedNode) -> Bool { node === source || returning.contains { $0 === node } }
@@ -51,7 +58,8 @@ extension SimulatedFederation {
         case .ahead:
             introduceNextDisk(of: recovery.source)
             if random.draw(below: 20) == 0 { movePlacement(from: recovery.source) }
-            if recovery.source.hasStoredFence, random.draw(below: 40) == 0 { loseSurvivors(recovery) }
+            let isDue = recovery.isUnaware ? disaster.toRecover.allSatisfy(worksAgain) : recovery.source.hasStoredFence
+            if isDue, random.draw(below: 40) == 0 { loseSurvivors(recovery) }
         case .recovering: if recovery.job.busyUntil <= now { continueFromSource(recovery) }
         case .recovered: for node in recovery.returning { rejoinWithStores(node, in: recovery) }
         }
@@ -86,28 +94,32 @@ extension SimulatedFederation {
             checker.groups[placement.group]?.wraps.isFollowed = false
         }
         for node in nodes where node !== recovery.source { giveUp(node, among: []) }
+        guard recovery.isUnaware else { return }
+        checker.groups[SimulationPlan.directory]?.isLost = true
+        recovery.source.isSwitchedOff = false
+        restart(recovery.source)
     }
 
     // MARK: The command
 
-    /// Operators repeat the command as long as the node is fenced.
+    /// Operators repeat the command until it has taken effect.
     private func continueFromSource(_ recovery: FencedRecovery) {
         let node = recovery.source
         let group = SimulationPlan.directory
         guard node.condition == .running, let status = node.core?.status(of: group) else { return }
-        guard node.isFenced else { return bringOthersBack(recovery) }
+        guard let cluster = node.directory.state.cluster else { return }
+        guard node.isFenced || cluster.recoveries.isEmpty else { return bringOthersBack(recovery) }
         let last = node.lastPosition(of: group)
         var claim = GroupClaim(
             group: group.rawValue, replica: node.replica.rawValue, lastTerm: last.term.rawValue,
             highestTerm: status.term.rawValue)
-        let lost = node.directory.state.nodes(givenUpBy: node.replica.node)
+        let lost = node.directory.state.nodes(givenUpBy: node.replica.node).filter {
+            node.isFenced || status.membership.allVoters.contains(ReplicaID($0.replica))
+        }
         claim.lost = lost.map { GroupClaim.LostReplica(replica: $0.replica, nextStore: newStoreID()) }
-        claim.reinstated = SimulatedManager.directoryNode(node)
-        let command = DirectoryCommand(.claimGroup(claim), header: SimulatedManager.header(at: node.clock.date(now)))
-        var start = HistoryStart(
-            after: status.term, lastIndex: last.index, command: DirectoryCommandCodec.encode(command))
-        start.skipHistoryGap()
-        start.skipTerms(unknownTo: node.replica)
+        if node.isFenced { claim.reinstated = SimulatedManager.directoryNode(node) }
+        var start = HistoryStart(after: status.term, lastIndex: last.index)
+        start.claimDirectory(claim, of: cluster, header: SimulatedManager.header(at: node.clock.date(now)))
         record(.management, node, about: group, "go on alone, although fenced")
         if plan.faults.contains(.writeCrashes), random.draw(below: 3) == 0 {
             node.disk.keepsLastWrite = random.draw(below: 2) == 0
@@ -115,7 +127,7 @@ extension SimulatedFederation {
         }
         turn(node, [.forceSoleMember(group, start) { _ in }])
         guard node.condition == .running else { return events.note(.crashUnderFence) }
-        liftFence(of: node)
+        if node.isFenced { liftFence(of: node) }
     }
 
     private func liftFence(of node: SimulatedNode) {
@@ -134,17 +146,17 @@ extension SimulatedFederation {
     // MARK: The other nodes
 
     private func bringOthersBack(_ recovery: FencedRecovery) {
-        events.note(.recoveredFromFenced)
+        events.note(recovery.isUnaware ? .recoveredFromUnaware : .recoveredFromFenced)
         recovery.stage = .recovered
         takeBack(recovery.source)
         observeDirectory()
         checkGroupNumbersAreNew()
         recovery.returning = nodes.filter {
-            $0 !== recovery.source && hasUsableStores($0) && random.draw(below: 2) == 0
+            !recovery.isUnaware && $0 !== recovery.source && hasUsableStores($0) && random.draw(below: 2) == 0
         }
         for node in nodes where node !== recovery.source {
             checker.require(
-                target.directory.node(UInt16(node.number))?.storeID != node.storeID, "I87",
+                recovery.isUnaware || target.directory.node(UInt16(node.number))?.storeID != node.storeID, "I87",
                 "the directory still names the disk of \(node.name), which has an abandoned history")
             lose(node, among: [], returningAt: now + milliseconds(0..<3000))
         }
@@ -160,6 +172,14 @@ extension SimulatedFederation {
     /// I87: a node of the new lineage fences every disk that the recovery has given up, whatever its incarnation.
     func checkIsFenced(_ returned: SimulatedNode, by node: SimulatedNode) {
         guard let former = returned.hello.lineage, node.hello.lineage?.succeeds(former) == true else { return }
+        if node.hello.lineage?.present == former.present {
+            // An ordinary recovery spares the learners that only lag behind it.
+            guard let recoveries = node.directory.state.cluster?.recoveries,
+                recoveries.last == node.hello.lineage?.recovery,
+                former.recovery != 0, !recoveries.contains(former.recovery)
+            else { return }
+            events.note(.forgottenRecoveryFenced)
+        }
         let refusal = node.peerDisks.judge(returned.hello).refusal
         checker.require(
             refusal?.isFence == true, "I87",

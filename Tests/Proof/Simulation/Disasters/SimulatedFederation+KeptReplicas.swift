@@ -60,7 +60,7 @@ extension SimulatedFederation {
             let members = node.core?.status(of: group)?.membership, node.directory.state.nodes == target.directory.nodes
         else { return }
         // After a crash in the middle of the command the replica is still fenced, and operators repeat it.
-        guard node.keepsReplica(of: group) else { return }
+        guard node.keepsReplica(of: group) || recovery.isUnaware(node) else { return }
         if let adoption = adoption(of: group, at: node) {
             let payload = SimulatedManager.payload(.adoptGroup(adoption))
             return propose(payload, to: SimulationPlan.directory, for: job, at: node) { [unowned self] applied in

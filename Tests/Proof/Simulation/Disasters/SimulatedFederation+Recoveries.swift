@@ -81,8 +81,8 @@ extension SimulatedFederation {
         claim.lost = lost.map { GroupClaim.LostReplica(replica: $0.rawValue, nextStore: newStoreID()) }
         var start = HistoryStart(after: highest, lastIndex: last.index)
         if group == SimulationPlan.directory {
-            start.skipHistoryGap()
-            start.command = SimulatedManager.payload(.claimGroup(claim))
+            guard let cluster = node.directory.state.cluster else { return }
+            start.claimDirectory(claim, of: cluster, header: SimulatedManager.header(at: node.clock.date(now)))
             return proceed(job, at: node) { self.goOnAlone(with: group, start, at: node) }
         }
         guard leader(of: SimulationPlan.directory) != nil else { return }

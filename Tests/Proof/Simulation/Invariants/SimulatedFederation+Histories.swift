@@ -56,7 +56,8 @@ extension SimulatedFederation {
         guard checker.groups.isAbandoned(group, on: node.replica) else { return }
         let state = node.directory.state
         // The founder in a directory of an abandoned lineage is that of an abandoned history.
-        let isOfPresentLineage = state.cluster?.lineage == target.directory.cluster?.lineage
+        let isOfPresentLineage =
+            !plan.hasLineages || state.cluster?.recoveries == target.directory.cluster?.recoveries
         let hasHeard = node.hasStoredFence || isOfPresentLineage && state.group(group.rawValue)?.founder != nil
         checker.require(
             !hasHeard, "I37",

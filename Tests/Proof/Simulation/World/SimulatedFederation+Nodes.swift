@@ -54,7 +54,7 @@ extension SimulatedFederation {
             }
         }
         knowledge.lineage = { [directory = node.directory] in
-            directory.state.cluster.map { ($0.firstLineage, $0.lineage) }
+            directory.state.cluster.map { ($0.firstLineage, $0.lineage, $0.recoveries) }
         }
         knowledge.isSuperseded = { [directory = node.directory] in
             directory.state.cluster?.lostStores.contains($0) ?? false

@@ -76,7 +76,7 @@ struct GroupClaimTests {
         #expect(directory.table.group(2)?.version == directory.table.cluster()?.lineage)
     }
 
-    @Test("A recovered directory numbers its groups from its date, and after a fenced claimant their terms too")
+    @Test("A recovered directory numbers its groups and their terms from its date")
     mutating func numbersAfterRecovery() throws {
         let date: Int64 = 1_800_000_000_000
         var record = try #require(directory.table.cluster())
@@ -86,12 +86,13 @@ struct GroupClaimTests {
         _ = directory.apply(.claimGroup(claim))
         _ = directory.apply(.claimGroup(Self.claim(by: 3, lastTerm: 4)))
         #expect(directory.table.cluster()?.nextGroup == UInt64(date))
-        #expect(directory.table.group(2)?.founder?.term == 2_000_004)
+        #expect(directory.table.group(2)?.founder?.term == 1_800_000_002_000_000)
 
         claim.reinstated = DirectoryTests.node(3)
         _ = directory.apply(.claimGroup(claim))
         _ = directory.apply(.claimGroup(Self.claim(by: 3, lastTerm: 4)))
-        #expect(directory.table.group(2)?.founder?.term == 1_800_000_002_000_000)
+        #expect(directory.table.group(2)?.founder?.term == 3_600_000_002_001_000)
+        #expect(directory.table.cluster()?.recoveries == [UInt64(date), UInt64(date) + 1])
     }
 
     @Test("A restore adds revocations, removes none, and never gives up a store that a node has")

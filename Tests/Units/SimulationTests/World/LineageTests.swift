@@ -11,7 +11,7 @@ struct LineageTests {
             [
                 .recoveredFromFenced, .crashUnderFence, .promotedLearnerFenced, .incarnationReused,
                 .incarnationPassed, .placementRecoveredFromFenced, .recoveredFromKeptStores, .keptReplicaRemoved,
-                .moveAdopted,
+                .moveAdopted, .recoveredFromUnaware, .forgottenRecoveryFenced,
             ]
         ),
         (.earlierDisks, [.earlierDiskTurnedAway, .earlierDiskFenced, .earlierDiskMetEmptyDisk]),

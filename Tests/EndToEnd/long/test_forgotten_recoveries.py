@@ -1,0 +1,115 @@
+"""The directory is recovered from a node that has missed an earlier recovery or a rejoin."""
+
+import pytest
+from disasters import (
+    APP,
+    CENTRAL,
+    KEY,
+    LEARNERS,
+    NORTH,
+    US,
+    WEST,
+    at,
+    await_fence,
+    await_refusal,
+    await_voters,
+    create_key,
+    insist,
+    issue,
+    launch,
+    log_of,
+    lose,
+    replace_disk,
+    start_with_learners,
+)
+
+from local_federation import ROOT
+
+
+def recover(federation, *placements):
+    for group in ("--directory", *placements):
+        insist(federation, "placement", "recover", group, "--yes")
+
+
+def recover_without_north(federation):
+    """Loses eu-central too, and lets it return with an empty disk."""
+    federation.kill(NORTH)
+    lose(federation, CENTRAL)
+    recover(federation, "eu")
+    launch(federation, CENTRAL)
+    insist(federation, "encrypt", KEY, *at(federation, CENTRAL), stdin=b"back")
+
+
+def test_the_later_recovery_fences_the_nodes_of_the_earlier_one(start_federation):
+    three = start_federation(ROOT / "topology/three.yaml")
+    sealed = create_key(three)
+    insist(three, "decrypt", *at(three, NORTH), stdin=sealed)
+    recover_without_north(three)
+    three.kill(WEST, CENTRAL)
+    launch(three, NORTH)
+    recover(three, "eu")
+    insist(three, "key", "disable", KEY)
+
+    launch(three, CENTRAL, WEST)
+
+    for node in (CENTRAL, WEST):
+        await_fence(three, node)
+        await_refusal(three, "fenced", "decrypt", *at(three, node), stdin=sealed)
+    assert "this node is fenced" not in log_of(three, NORTH)
+    lose(three, WEST, CENTRAL)
+    launch(three, WEST, CENTRAL)
+    await_voters(three, "eu")
+    await_refusal(three, "disabled", "decrypt", *at(three, CENTRAL), stdin=sealed)
+
+
+@pytest.fixture
+def six(start_federation, tmp_path):
+    federation = start_with_learners(start_federation, tmp_path, US)
+    insist(federation, "decrypt", *at(federation, NORTH), stdin=create_key(federation))
+    return federation
+
+
+def test_learners_of_the_earlier_recovery_rejoin_with_their_keys_and_learn_of_revocations(six):
+    recover_without_north(six)
+    six.allow(placement="us", tenant="acme", actions=["use", "manage"])
+    insist(six, "key", "create", "us/acme/late")
+    sealed = insist(six, "encrypt", "us/acme/late", stdin=b"late").stdout
+    expect_revocation(six, "early")
+    six.kill(*LEARNERS)
+    lose(six, WEST, CENTRAL)
+    launch(six, NORTH)
+    recover(six, "eu")
+    launch(six, WEST, CENTRAL)
+    await_voters(six, "directory")
+
+    launch(six, *LEARNERS)
+    for node in LEARNERS:
+        await_fence(six, node)
+        insist(six, "node", "rejoin", node, "--keep-stores", *at(six, NORTH))
+    insist(six, "placement", "recover", "us", "--yes")
+
+    await_voters(six, "us")
+    assert insist(six, "decrypt", stdin=sealed).stdout == b"late"
+    six.kill(NORTH)
+    expect_revocation(six, "late")
+
+
+def expect_revocation(six, name):
+    issue(six, f"{APP}-{name}", name)
+    insist(six, "ca", "revoke", "--uri", f"{APP}-{name}")
+    for node in LEARNERS:
+        caller = ["--endpoint", six.endpoints()[node], "--identity", name, "--only"]
+        await_refusal(six, "revoked", "encrypt", "us/acme/late", *caller, stdin=b"late")
+
+
+def test_a_disk_whose_rejoin_was_forgotten_is_fenced(six):
+    survivor, *others = LEARNERS
+    six.kill(survivor)
+    replace_disk(six, CENTRAL)
+    six.kill(WEST, CENTRAL, NORTH, *others)
+    launch(six, survivor)
+    recover(six)
+
+    launch(six, CENTRAL)
+
+    await_fence(six, CENTRAL)
