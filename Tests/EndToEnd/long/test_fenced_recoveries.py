@@ -55,9 +55,10 @@ def test_a_fenced_node_goes_on_only_when_the_survivor_is_gone_too(federation, ci
     await_refusal(federation, f"node {NORTH} is running", *from_west)
 
     lose(federation, NORTH)
-    insist(federation, *from_west)
+    plan = insist(federation, *from_west).stderr
     insist(federation, "placement", "recover", "eu", "--yes")
 
+    assert "destroy the unused disks of all nodes" in plan
     assert insist(federation, "decrypt", stdin=ciphertext).stdout == KEY.encode()
 
 

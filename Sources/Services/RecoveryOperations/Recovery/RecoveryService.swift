@@ -214,8 +214,8 @@ package final class RecoveryService: Sendable {
         }
         if core.cluster.fence != nil {
             plan.warnings.append(
-                "receipts may omit a disk that joined after node \(core.node) was fenced: destroy such disks once "
-                    + "every placement is recovered")
+                "receipts may omit a disk that became a holder after node \(core.node) was fenced: once every "
+                    + "placement is recovered, destroy the unused disks of all nodes")
         }
         plan.noteOtherPlacements(in: federation.directory, without: survey.lost.map(\.replica.rawValue))
         guard let runtime else {
