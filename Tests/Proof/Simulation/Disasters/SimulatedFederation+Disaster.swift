@@ -193,6 +193,7 @@ extension SimulatedFederation {
     private func replaceDisk(of node: SimulatedNode, as entry: DirectoryNode) {
         node.isSwitchedOff = true
         crash(node, isSeen: true, restartAfter: 0)
+        destroyDiskIfForgotten(of: node)
         putDisk(into: node)
         node.incarnation = entry.incarnation
         node.storeID = entry.storeID

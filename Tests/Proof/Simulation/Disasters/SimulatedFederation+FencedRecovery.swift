@@ -24,6 +24,8 @@ final class FencedRecovery {
     var stage = Stage.ahead
     /// The holders that have yet to rejoin with their stores.
     var returning: [SimulatedNode] = []
+    /// The store IDs of the disks that the source cannot know as holders: new ones, and those of a later move.
+    var forgottenDisks: Set<[UInt8]> = []
 
     init(from source: SimulatedNode, isUnaware: Bool) {
         self.source = source
@@ -88,6 +90,9 @@ extension SimulatedFederation {
         record(.fault, nil, "DISASTER: only \(recovery.source.name) is left, and it is fenced")
         recovery.stage = .recovering
         recovery.job.busyUntil = now + Self.patienceOfRecovery
+        let firstHolders = plan.placements.flatMap(\.holders)
+        let forgotten = nodes.filter { $0.incarnation > 1 || !firstHolders.contains($0.number) }
+        recovery.forgottenDisks = Set(forgotten.map(\.storeID))
         disaster.losses = []
         for placement in plan.placements {
             checker.groups[placement.group]?.isLost = true
@@ -160,6 +165,13 @@ extension SimulatedFederation {
                 "the directory still names the disk of \(node.name), which has an abandoned history")
             lose(node, among: [], returningAt: now + milliseconds(0..<3000))
         }
+    }
+
+    /// Receipts cannot list a disk that the directory has forgotten, so the manual tells operators to destroy it.
+    func destroyDiskIfForgotten(of node: SimulatedNode) {
+        guard disaster.fencedRecovery?.forgottenDisks.contains(node.storeID) == true else { return }
+        record(.management, node, "its forgotten disk is destroyed")
+        node.epochKeys = [:]
     }
 
     /// I88: the abandoned directory may have given away the numbers that follow those of the known groups.

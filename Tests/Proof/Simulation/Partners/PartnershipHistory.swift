@@ -54,6 +54,8 @@ struct PartnershipHistory {
     var lastRevocations: [KeyName: Entry] = [:]
     /// Whether the owner's row of the partner names a law that the placement forbids; nil where that is not known.
     var isPartnerForbidden: Bool? = false
+    /// The history of the owner's entry that was followed last.
+    var followedHistory = 0
 
     /// By the payload of the command that applies them.
     var proposedLeases: [[UInt8]: Lease] = [:]

@@ -19,6 +19,9 @@ extension SimulatedPartnership {
             if let lease = history.proposedLeases[payload] { history.appliedLeases.append((index.rawValue, lease)) }
         } else if let command = try? KeyCommandCodec.decode(payload) {
             let entry = PartnershipHistory.Entry(history: known.number, index: index.rawValue)
+            // A new history may lack the partner's latest row, also in the entries before the recovery's own.
+            if history.followedHistory != known.number { history.isPartnerForbidden = nil }
+            history.followedHistory = known.number
             followApprovals(of: command.body, at: entry)
             follow(command.body, leaving: outcome.key)
         }

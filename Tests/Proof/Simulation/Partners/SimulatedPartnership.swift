@@ -177,8 +177,9 @@ extension SimulationPlan {
         var subscriber = SimulationPlan(
             seed: seed ^ 1 << 62, faults: owner.faults.subtracting([.approvals, .upgrades]))
         subscriber.placements = Array(subscriber.placements.prefix(1))
-        if let allowed = placements.first?.jurisdictions,
-            !subscriber.placements[0].jurisdictions.allSatisfy(allowed.contains)
+        // A run about lineages changes the rule of its placement.
+        if let allowed = owner.completed.placements.first?.jurisdictions,
+            subscriber.completed.placements.first?.jurisdictions.allSatisfy(allowed.contains) == false
         {
             // The owner withholds every key from a placement that serves plaintext in more places than its own.
             subscriber.placements[0].jurisdictions = allowed

@@ -78,7 +78,7 @@ package struct Faults: OptionSet, Hashable, Sendable {
     /// The faults that stay on beside `lineages`.
     package static let withLineages: Faults = [
         .loss, .duplication, .reordering, .oneWayCuts, .partitions, .pauses, .crashes, .writeCrashes, .powerLoss,
-        .clockRates, .shortLogs,
+        .clockRates, .shortLogs, .partners,
     ]
     /// Writes carry their audit records, and every replica writes the rows of those.
     package static let auditRecords = Faults(rawValue: 1 << 36)

@@ -81,7 +81,8 @@ extension SimulatedFederation {
     var trusted: [SimulatedNode] { nodes.filter { $0.condition == .running && !$0.isGivenUp } }
 
     func leader(of group: GroupID) -> SimulatedNode? {
-        let leading = trusted.filter { $0.published(of: group)?.isLeader == true }
+        // A kept replica still shows the role in which it stopped.
+        let leading = trusted.filter { $0.published(of: group)?.isLeader == true && !$0.keepsReplica(of: group) }
         return leading.max { a, b in (a.published(of: group)?.term ?? .zero) < (b.published(of: group)?.term ?? .zero) }
     }
 
