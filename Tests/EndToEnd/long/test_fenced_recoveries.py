@@ -121,7 +121,7 @@ def bring_back(federation, *nodes):
 def test_a_disk_that_joined_the_abandoned_history_is_fenced_and_fences_nobody(federation, ciphertext, tmp_path):
     grow_back(federation, tmp_path)
     put_first_disk_back(federation, tmp_path)
-    assert "destroy such disks" in recover_from_west(federation, NORTH, CENTRAL)
+    assert "destroy the unused disks of all nodes" in recover_from_west(federation, NORTH, CENTRAL)
     insist(federation, "placement", "recover", "eu", "--yes")
 
     launch(federation, CENTRAL)
