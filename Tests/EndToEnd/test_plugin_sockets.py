@@ -1,7 +1,9 @@
 """A plugin with several sockets, a metrics port and a health port."""
 
+import fcntl
 import hashlib
 import json
+import os
 import re
 import shutil
 import signal
@@ -119,6 +121,25 @@ def test_each_socket_follows_its_own_key(site: Site) -> None:
         "the sockets and ports are gone", lambda: not [*site.folder.glob("*.sock")] and not get(site.health, "/")[0]
     )
     assert "serving path=" + f"{site.path('second')} socket=second" in site.server.log.read_text(encoding="utf-8")
+
+
+def test_calls_go_on_while_nobody_reads_the_log(site: Site, tmp_path: Path) -> None:
+    site.key("create", "first")
+    site.server.log = tmp_path / "pipe"
+    os.mkfifo(site.server.log)
+    with open(os.open(site.server.log, os.O_RDONLY | os.O_NONBLOCK), encoding="utf-8") as log:
+        fcntl.fcntl(log, fcntl.F_SETPIPE_SZ, 4096)
+        site.start()
+        site.await_state("first", "ok")
+
+        uids = [f"call-{number}" for number in range(100)]
+        for uid in uids:
+            site.call("first", "Encrypt", plaintext=b"seed", uid=uid)
+        assert site.call("first", "Status").healthz == "ok"
+
+        os.set_blocking(log.fileno(), True)
+        site.server.send_signal(signal.SIGTERM)
+        assert re.findall(r"call-\d+", log.read()) == uids
 
 
 def test_a_socket_with_a_balance_spreads_its_calls(site: Site) -> None:

@@ -8,6 +8,7 @@ enum ProcessRestart {
     /// sockets that they accept do not close on exec by themselves, and one accepted after the call below would live on
     /// in the new process, where nobody answers on it.
     static func begin() -> Never {
+        LogBootstrap.flush()
         guard claviger_close_on_exec(3) == 0 else { end("the process's file descriptors cannot be closed") }
         // The mask of this thread is inherited: a thread of a pool has signals blocked that the new main thread needs.
         var none = sigset_t()

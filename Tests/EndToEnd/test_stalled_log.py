@@ -1,0 +1,25 @@
+"""A node whose standard error is a pipe that nobody reads."""
+
+import fcntl
+import os
+import shlex
+
+
+def test_a_node_starts_and_votes_while_its_log_is_full(federation, tmp_path):
+    federation.allow(placement="eu", tenant="shop", actions=["manage", "read"])
+    pipe = tmp_path / "pipe"
+    os.mkfifo(pipe)
+    program = shlex.quote(str(federation.programs.folder / "clavigerd"))
+    wrapper = tmp_path / "clavigerd"
+    wrapper.write_text(f'#!/bin/sh\nexec {program} "$@" 2>{shlex.quote(str(pipe))}\n')
+    wrapper.chmod(0o700)
+    with open(os.open(pipe, os.O_RDONLY | os.O_NONBLOCK), "rb") as log:
+        pipe.write_bytes(b"\n" * fcntl.fcntl(log, fcntl.F_GETPIPE_SZ))
+        federation.kill("eu-north")
+
+        federation.claviger("local", "start", "eu-north", "--daemon", str(wrapper))
+        federation.kill("eu-west")
+        federation.claviger("key", "create", "eu/shop/orders")
+
+        os.set_blocking(log.fileno(), True)
+        assert any(b"node started" in line for line in log)
