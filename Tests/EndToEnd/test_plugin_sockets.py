@@ -50,9 +50,9 @@ class Site:
         }
         self._file = self.folder / "plugin.yaml"
         program = str(federation.programs.folder / "claviger-kms-plugin")
-        self._command = [program, "--config", str(self._file), f"--health-address=127.0.0.1:{self.health}"]
+        self.command = [program, "--config", str(self._file), f"--health-address=127.0.0.1:{self.health}"]
         log = federation.folder / f"{name}.log"
-        self.server = Server(self._command, log=log, environment=federation.programs.environment())
+        self.server = Server(self.command, log=log, environment=federation.programs.environment())
 
     def issue(self, principal: str, folder: Path) -> None:
         self.federation.claviger("ca", "issue", "--ca", ".local/ca", "--uri", principal, "--out", str(folder))
@@ -70,7 +70,7 @@ class Site:
     def run(self) -> Result:
         """Runs a plugin that must end by itself."""
         self._file.write_text(json.dumps(self.configuration), encoding="utf-8")
-        return self.federation.run(*self._command, check=False)
+        return self.federation.run(*self.command, check=False)
 
     def await_state(self, name: str, state: str) -> None:
         wait_for(f"{name} is {state}", lambda: metric(self.metrics, "health", socket=name, state=state) == 1)
@@ -123,9 +123,12 @@ def test_each_socket_follows_its_own_key(site: Site) -> None:
     assert "serving path=" + f"{site.path('second')} socket=second" in site.server.log.read_text(encoding="utf-8")
 
 
-def test_calls_go_on_while_nobody_reads_the_log(site: Site, tmp_path: Path) -> None:
+@pytest.mark.parametrize("blocks", [True, False])
+def test_calls_go_on_while_nobody_reads_the_log(site: Site, tmp_path: Path, *, blocks: bool) -> None:
     site.key("create", "first")
-    site.server.log = tmp_path / "pipe"
+    starter = f"import os, sys; os.set_blocking(2, {blocks}); os.execv(sys.argv[1], sys.argv[1:])"
+    command = [sys.executable, "-c", starter, *site.command]
+    site.server = Server(command, log=tmp_path / "pipe", environment=site.federation.programs.environment())
     os.mkfifo(site.server.log)
     with open(os.open(site.server.log, os.O_RDONLY | os.O_NONBLOCK), encoding="utf-8") as log:
         fcntl.fcntl(log, fcntl.F_SETPIPE_SZ, 4096)

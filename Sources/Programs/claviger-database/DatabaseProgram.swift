@@ -34,7 +34,9 @@ struct DatabaseProgram: AsyncParsableCommand {
         guard rotate != nil || !force else { throw ValidationError("--force requires --rotate") }
     }
 
-    static func main() async { await Program(isUsage: { $0 is DocumentError }).run(Self.self) }
+    static func main() async {
+        await Program(isUsage: { $0 is DocumentError }, writeError: ProcessLog.write).run(Self.self)
+    }
 
     mutating func run() async throws {
         let configuration = try ServingConfiguration.load(from: config)

@@ -30,7 +30,9 @@ struct KMSPluginProgram: AsyncParsableCommand {
         transform: { try HostPort(parsing: $0) })
     var healthAddress: HostPort?
 
-    static func main() async { await Program(isUsage: { $0 is ConfigurationError }).run(Self.self) }
+    static func main() async {
+        await Program(isUsage: { $0 is ConfigurationError }, writeError: ProcessLog.write).run(Self.self)
+    }
 
     mutating func run() async throws {
         var configuration = try PluginConfiguration.load(from: config)

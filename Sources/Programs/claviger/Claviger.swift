@@ -1,6 +1,7 @@
 import Administration
 import ArgumentParser
 import ProgramSupport
+import Telemetry
 
 /// The operator's command line. The commands of each noun are in a file of `Commands`.
 @main
@@ -30,7 +31,14 @@ struct Claviger: AsyncParsableCommand {
 
     @OptionGroup var options: GlobalOptions
 
-    static func main() async { await Program(suggestion: { CommandSuggestion.text(for: $0) }).run(Self.self) }
+    static func main() async {
+        await Program(suggestion: { CommandSuggestion.text(for: $0) }, writeError: writeError).run(Self.self)
+    }
+
+    /// A command waits for a slow reader such as a pager, but a server must exit so that it is restarted.
+    private static func writeError(_ text: String) {
+        if ProcessLog.isInUse { ProcessLog.write(text) } else { Console.explain(text) }
+    }
 }
 
 /// The options that every command takes, before or after its name. Commands that call nodes have them in their

@@ -41,7 +41,7 @@ struct Clavigerd: AsyncParsableCommand {
 
     static func main() async {
         if CommandLine.arguments.dropFirst() == [ModuleHost.argument] { ModuleHost.serve() }
-        await Program(usageCode: 64).run(Self.self)
+        await Program(usageCode: 64, writeError: ProcessLog.write).run(Self.self)
     }
 
     enum Profile: String, ExpressibleByArgument { case development, production }
@@ -88,5 +88,5 @@ struct Clavigerd: AsyncParsableCommand {
         }
     }
 
-    private func complain(_ text: String) { StandardError.write("clavigerd: \(text)\n") }
+    private func complain(_ text: String) { ProcessLog.write("clavigerd: \(text)\n") }
 }

@@ -78,8 +78,7 @@ struct NodeResources {
             },
             observer: { Node.log($0, to: logger, recovery: settings.recovery) },
             fatal: { error in
-                StandardError.write("clavigerd: \(error); exiting immediately\n")
-                _exit(70)
+                ProcessLog.exit(70, after: "clavigerd: \(error); exiting immediately\n")
             })
         fence = NodeFence(node: settings.node.name, cluster: cluster, directory: directory)
         for (group, name, view, changed) in views {

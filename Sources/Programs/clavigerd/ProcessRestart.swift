@@ -8,7 +8,7 @@ enum ProcessRestart {
     /// sockets that they accept do not close on exec by themselves, and one accepted after the call below would live on
     /// in the new process, where nobody answers on it.
     static func begin() -> Never {
-        LogBootstrap.flush()
+        ProcessLog.flush()
         guard claviger_close_on_exec(3) == 0 else { end("the process's file descriptors cannot be closed") }
         // The mask of this thread is inherited: a thread of a pool has signals blocked that the new main thread needs.
         var none = sigset_t()
@@ -21,7 +21,6 @@ enum ProcessRestart {
     }
 
     private static func end(_ problem: String) -> Never {
-        StandardError.write("clavigerd: \(problem): \(String(cString: strerror(errno))); start it again\n")
-        _exit(75)
+        ProcessLog.exit(75, after: "clavigerd: \(problem): \(String(cString: strerror(errno))); start it again\n")
     }
 }

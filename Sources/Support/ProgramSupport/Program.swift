@@ -11,16 +11,20 @@ package struct Program: Sendable {
     private let cleanUp: @Sendable () -> Void
     /// What may have been meant by arguments that cannot be parsed.
     private let suggestion: @Sendable ([String]) -> String?
+    /// Takes the error with which the program ends.
+    private let writeError: @Sendable (String) -> Void
 
     package init(
         usageCode: Int32 = 2, isUsage: @escaping @Sendable (any Error) -> Bool = { _ in false },
         cleanUp: @escaping @Sendable () -> Void = {},
-        suggestion: @escaping @Sendable ([String]) -> String? = { _ in nil }
+        suggestion: @escaping @Sendable ([String]) -> String? = { _ in nil },
+        writeError: @escaping @Sendable (String) -> Void = Console.explain
     ) {
         self.usageCode = usageCode
         self.isUsage = isUsage
         self.cleanUp = cleanUp
         self.suggestion = suggestion
+        self.writeError = writeError
     }
 
     /// Does what the command line asks for.
@@ -86,13 +90,15 @@ package struct Program: Sendable {
             exit(0)
         }
         if code == .validationFailure {
-            Console.complain(usageMessage(root, error, in: command))
+            complain(usageMessage(root, error, in: command))
             exit(usageCode)
         }
         if let code = error as? ExitCode { exit(code.rawValue) }
-        Console.complain("\(root._commandName): \(error)")
+        complain("\(root._commandName): \(error)")
         exit(isUsage(error) ? usageCode : 1)
     }
+
+    private func complain(_ text: String) { writeError(TerminalText.message(text) + "\n") }
 
     /// The parser does not know which command has thrown an error while it ran, and would show the root's usage.
     private func usageMessage<Root: ParsableCommand>(

@@ -7,9 +7,6 @@ struct Exception: Sendable {
 
     static let table = [
         Exception(path: "Sources/Support/ProgramSupport/Console.swift", text: "_ = write(", reason: unheard),
-        Exception(
-            path: "Sources/Consensus/Storage/RocksDB/RocksDBStoreOptions.swift", text: "write(STDERR_FILENO",
-            reason: unheard),
         Exception(path: "Tests/Proof/Fuzzing/Run/FuzzWorker.swift", text: "Glibc.write(2", reason: unheard),
         Exception(
             path: "Sources/Consensus/Storage/RocksDB/DurableMark.swift", text: "_ = write(",

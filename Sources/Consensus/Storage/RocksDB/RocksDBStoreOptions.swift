@@ -1,4 +1,4 @@
-import Glibc
+import Telemetry
 
 /// How a store is opened.
 package struct RocksDBStoreOptions: Sendable {
@@ -31,8 +31,6 @@ package struct RocksDBStoreOptions: Sendable {
 
     /// Prints the line and ends the process with status 70 (EX_SOFTWARE), without running exit handlers.
     @Sendable package static func exit(_ reason: String) {
-        let line = Array("claviger: \(reason); ending at once\n".utf8)
-        _ = line.withUnsafeBytes { write(STDERR_FILENO, $0.baseAddress, $0.count) }
-        _exit(70)
+        ProcessLog.exit(70, after: "claviger: \(reason); ending at once\n")
     }
 }

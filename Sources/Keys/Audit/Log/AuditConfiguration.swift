@@ -1,4 +1,3 @@
-import Glibc
 import Telemetry
 
 /// How a log is written.
@@ -42,7 +41,6 @@ package struct AuditConfiguration: Sendable {
     /// Writes the line to standard error and ends the process at once, without running exit handlers that could write
     /// more.
     package static let endProcess: @Sendable (String) -> Void = { reason in
-        StandardError.write("\(Timestamp.now().text) critical audit \(reason)\n")
-        _exit(74)
+        ProcessLog.exit(74, after: "\(Timestamp.now().text) critical audit \(reason)\n")
     }
 }

@@ -54,6 +54,7 @@ package final class LogBuffer: Sendable {
     /// Blocks until all lines are written, and says whether that happened in time.
     @discardableResult
     package func flush(within timeout: Duration) -> Bool {
+        guard backlog.withLock({ $0 != nil }) else { return true }
         let written = DispatchSemaphore(value: 0)
         queue.async { written.signal() }
         return written.wait(timeout: .now() + timeout / .seconds(1)) == .success
