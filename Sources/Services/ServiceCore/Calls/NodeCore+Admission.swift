@@ -16,6 +16,8 @@ package enum CallSubject: Sendable {
         case .newKey(let name, _), .key(.name(let name)): name.placement
         }
     }
+
+    var isWithinTenant: Bool { if case .placement = self { false } else { true } }
 }
 
 /// How a call names a key that exists.

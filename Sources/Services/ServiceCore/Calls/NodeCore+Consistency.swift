@@ -41,6 +41,11 @@ extension NodeCore {
             try requireJurisdiction(in: runtime.name, call: &call)
             try await quorumRead(of: runtime, in: context)
         }
+        if runtime.view.placement == nil, subject.isWithinTenant || call.action == .listKeys {
+            // An empty replica would deny rights and keys that other holders have. Restores must still reach it.
+            await tryQuorumRead(of: [runtime.name], in: context)
+            _ = try placementRecord(of: runtime)
+        }
         guard case .key(.name(let name)) = subject, runtime.view.key(named: name) == nil else { return }
         // A change requires a quorum also for a name that stands for a key, since it may stand for another one by now.
         let needsCertainty = consistency == .localForChange || consistency == .quorumIfAvailable
