@@ -57,7 +57,10 @@ extension FederationService {
             throw KMSError(
                 reason: .nodeNotFenced, "node \(node.name) is not fenced: start it, and it continues with its stores")
         }
-        guard let store = core.cluster.peerDisks.formerStores(of: node).last else {
+        // A disk that was set aside can return after the node has run on another one.
+        let former = core.cluster.peerDisks.formerStores(of: node)
+        let presented = core.cluster.peerDisks.presentedStore(of: node.number)
+        guard let store = former.first(where: { $0 == presented }) ?? former.last else {
             throw KMSError(
                 reason: .diskUnknown,
                 "node \(core.node) has never been connected to the former disk of \(node.name): ask an older node"

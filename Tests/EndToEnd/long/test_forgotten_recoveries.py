@@ -23,7 +23,7 @@ from disasters import (
     start_with_learners,
 )
 
-from local_federation import ROOT
+from local_federation import ROOT, wait_for
 
 
 def recover(federation, *placements):
@@ -113,3 +113,38 @@ def test_a_disk_whose_rejoin_was_forgotten_is_fenced(six):
     launch(six, CENTRAL)
 
     await_fence(six, CENTRAL)
+
+
+@pytest.mark.parametrize("continues_later", [True, False])
+def test_a_later_history_is_kept_beside_a_majority_that_missed_it(six, continues_later):
+    six.allow(placement="us", tenant="acme", actions=["use", "manage"])
+    insist(six, "key", "create", "us/acme/old")
+    ahead, *behind = LEARNERS
+    old = [insist(six, "encrypt", "us/acme/old", *at(six, node), stdin=b"old").stdout for node in LEARNERS]
+    six.kill(CENTRAL, NORTH, *behind)
+    recover(six, "us")
+    insist(six, "key", "create", "us/acme/late")
+    late = insist(six, "encrypt", "us/acme/late", stdin=b"late").stdout
+    insist(six, "key", "disable", "us/acme/old")
+    six.kill(WEST, ahead)
+    launch(six, NORTH)
+    recover(six)
+    launch(six, *behind)
+    insist(six, "key", "rotate", "us/acme/old")
+    launch(six, ahead)
+    await_fence(six, ahead)
+
+    insist(six, "node", "rejoin", ahead, "--keep-stores", *at(six, NORTH))
+
+    wait_for("the node keeps its replica", lambda: "keeps a later history of us" in log_of(six, ahead))
+    await_refusal(six, f"{ahead} keeps a later history", "placement", "recover", "us", "--dry-run")
+    if continues_later:
+        six.kill(*behind)
+        insist(six, "placement", "recover", "us", "--yes")
+        assert insist(six, "decrypt", stdin=late).stdout == b"late"
+        await_refusal(six, "disabled", "decrypt", stdin=old[0])
+    else:
+        lose(six, ahead)
+        launch(six, ahead)
+        insist(six, "node", "rejoin", ahead)
+        assert insist(six, "decrypt", *at(six, ahead), stdin=old[0]).stdout == b"old"

@@ -65,6 +65,41 @@ def test_a_placement_is_recovered_from_the_store_of_a_fenced_node_that_is_ahead(
         assert insist(federation, "decrypt", *at(federation, node), stdin=late).stdout == b"late"
 
 
+@pytest.mark.usefixtures("ciphertext")
+def test_a_disk_returns_after_its_node_has_run_on_an_empty_one(federation):
+    federation.kill(NORTH)
+    insist(federation, "key", "create", LATE)
+    late = insist(federation, "encrypt", LATE, *at(federation, WEST), stdin=b"late").stdout
+    federation.kill(WEST)
+    disk = data_of(federation, WEST).rename(federation.folder / "set-aside")
+    lose(federation, CENTRAL)
+    launch(federation, NORTH)
+    insist(federation, "placement", "recover", "--directory", "--yes")
+    launch(federation, WEST, CENTRAL)
+    await_voters(federation, "directory")
+    lose(federation, WEST)
+    disk.rename(data_of(federation, WEST))
+    launch(federation, WEST)
+    await_fence(federation, WEST)
+
+    insist(federation, "node", "rejoin", WEST)
+    insist(federation, "node", "rejoin", WEST, "--keep-stores", *at(federation, NORTH))
+    insist(federation, "placement", "recover", "eu", "--yes")
+
+    assert insist(federation, "decrypt", stdin=late).stdout == b"late"
+
+
+@pytest.mark.usefixtures("ciphertext")
+def test_an_empty_holder_does_not_deny_what_a_survivor_has(federation):
+    lose(federation, WEST, CENTRAL)
+    insist(federation, "placement", "recover", "--directory", "--yes")
+    launch(federation, WEST, CENTRAL)
+
+    for command in (["list", "eu/acme"], ["create", LATE]):
+        await_refusal(federation, "placement eu is being set up", "key", *command, *at(federation, WEST))
+    assert "orders" in federation.claviger("key", "list", "eu/acme").text
+
+
 def test_fenced_nodes_that_keep_their_stores_take_the_recovered_history(federation, ciphertext):
     give_up_west_and_central(federation)
     insist(federation, "key", "disable", KEY)

@@ -43,6 +43,8 @@ package final class PeerDiskRegistry: Sendable {
         var early: [ReplicaID: [UInt8]] = [:]
         /// By node: the disk of an abandoned lineage with which it last asked to connect.
         var abandoned: [UInt16: RejoinOffer] = [:]
+        /// By node: the store with which it last asked to connect.
+        var presented: [UInt16: [UInt8]] = [:]
         var storedLineage: DirectoryLineage?
         var directory = Directory { _ in nil }
     }
@@ -84,6 +86,9 @@ package final class PeerDiskRegistry: Sendable {
     /// The disk of an abandoned lineage on which the node runs. The directory may never have heard of it.
     package func abandonedDisk(of node: UInt16) -> RejoinOffer? { state.withLock { $0.abandoned[node] } }
 
+    /// The store with which the node last asked to connect, whether or not it was let in.
+    package func presentedStore(of node: UInt16) -> [UInt8]? { state.withLock { $0.presented[node] } }
+
     /// The value that must be written down under `key` for a replica that is new.
     package func fact(of replica: ReplicaID) -> [UInt8]? { state.withLock { $0.sightings[replica]?.fact } }
 
@@ -120,6 +125,7 @@ package final class PeerDiskRegistry: Sendable {
         let node = hello.replica.node
         let incarnation = hello.replica.incarnation
         let directory = state.withLock { $0.directory }
+        state.withLock { $0.presented[node] = hello.store }
         let isLater = isOfLaterLineage(hello)
         let history = isLater ? hello.lineage : lineage ?? hello.lineage
         let entry = isLater ? nil : directory.entry(node)

@@ -68,7 +68,9 @@ struct NodeCommand: ParsableCommand {
             let federation = try await client.describeFederation()
             // An older node would ignore the flag, and give an incarnation that only an empty disk can take.
             guard federation.lineage != 0 else {
-                throw CommandFailure("--keep-stores requires feature level 5: run `claviger federation upgrade`")
+                throw CommandFailure(
+                    "--keep-stores requires feature level 5: run `claviger federation upgrade`. For that, set the "
+                        + "disks of fenced nodes aside and start them with empty ones. Then put those disks back")
             }
             guard let status = try? await client.nodeStatus(node: node.name, timeout: .seconds(3)),
                 !status.fence.isEmpty

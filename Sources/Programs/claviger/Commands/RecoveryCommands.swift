@@ -173,6 +173,7 @@ struct RecoverCommand: AsyncParsableCommand {
             try refuse(for: replicas.max { $0.end < $1.end })
             throw CommandFailure(adoption ?? "no node that answers has any of its data left: see `claviger restore`")
         }
+        if !directory, let latest { try refuseEarlierHistory(than: latest, among: replicas) }
         let seen = try await send(call, to: first, client)
         var plan =
             seen.survivors.first?.node == first ? seen : try await send(call, to: seen.survivors.first?.node, client)
@@ -189,6 +190,17 @@ struct RecoverCommand: AsyncParsableCommand {
             plan.warnings.append("with --only, the other nodes were not asked whether they run or have later writes")
         }
         return plan
+    }
+
+    /// Throws if holders that missed a recovery are in service. Each history may have keys that the other lacks.
+    private func refuseEarlierHistory(than kept: Replica, among replicas: [Replica]) throws {
+        let earlier = replicas.filter { $0.isLed && $0.end.term < kept.end.term }.map(\.node).joined(separator: ", ")
+        guard kept.isKept, !earlier.isEmpty else { return }
+        throw CommandFailure(
+            "node \(kept.node) keeps a later history than the one in service at \(earlier), and each may have keys "
+                + "that the other lacks. To continue the later one, back up the placement, stop those holders until "
+                + "they have no majority, and retry this command. To give it up, rejoin \(kept.node) with an empty "
+                + "disk")
     }
 
     /// Throws if a fenced node has more of the group than any other.
@@ -244,6 +256,10 @@ private struct Replica {
     let node: String
     let end: LogEnd
     let isNodeFenced: Bool
+    /// Whether it has stopped and waits for a recovery.
+    let isKept: Bool
+    /// Whether it runs and knows a leader.
+    let isLed: Bool
 
     init?(of group: UInt64, at node: String, in survey: FederationSurvey) {
         guard let status = survey.answer(of: node)?.status,
@@ -253,5 +269,7 @@ private struct Replica {
         self.node = node
         end = LogEnd(generation: 0, term: replica.lastTerm, index: replica.lastIndex)
         isNodeFenced = !status.fence.isEmpty
+        isKept = replica.isFenced
+        isLed = replica.stopped.isEmpty && !replica.leader.isEmpty
     }
 }

@@ -63,13 +63,25 @@ extension PlacementController {
     func removeOnceLed(_ group: DirectoryGroup) async throws(KMSError) -> NextPass {
         for replica in Set(group.holders + group.previous).sorted() where replica != own {
             guard let needed = await NeededEpochKeys.ask(ReplicaID(replica), about: group, from: core),
+                let live = await LogReport.ask(ReplicaID(replica), about: GroupID(group.id), from: core),
                 let status = core.cluster.publishedStatus(of: GroupID(group.id)), status.isFenced
             else { continue }
+            try await requireNoLaterHistory(of: group, than: live)
             try await record(
                 "fenced replica removed, which ended with entry \(status.lastIndex.rawValue)", in: group.placement)
             try await removeReplica(of: group, sparing: needed)
             return .soon
         }
         return .after(.seconds(1))
+    }
+
+    /// Holders that missed a recovery can form a majority again once the directory has forgotten it. They go on below
+    /// that recovery's term, and lack the keys that were made since.
+    private func requireNoLaterHistory(of group: DirectoryGroup, than live: LogReport) async throws(KMSError) {
+        guard let kept = await LogReport.own(GroupID(group.id), at: core), kept.last.term > live.term else { return }
+        throw KMSError(
+            .internalError,
+            "this node keeps a later history of \(group.placement) than the one in service: keep its disk, and "
+                + "start a recovery of the placement, which says how to choose between them")
     }
 }

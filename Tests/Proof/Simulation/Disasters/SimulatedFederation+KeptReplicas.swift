@@ -95,9 +95,10 @@ extension SimulatedFederation {
 
     // MARK: The other kept replicas
 
-    /// As in `PlacementController`, a kept replica goes once another holder leads the placement.
+    /// As in `PlacementController`, a kept replica goes once another holder leads a history that is not an earlier one.
     func removeIfSuperseded(_ group: GroupID, at node: SimulatedNode) {
         guard let leader = leader(of: group), answers(leader, node),
+            node.lastPosition(of: group).term <= leader.lastPosition(of: group).term,
             let needed = leader.view(of: group)?.neededCheckValues
         else { return }
         record(.management, node, about: group, "removes its kept replica")
