@@ -198,9 +198,8 @@ struct RecoverCommand: AsyncParsableCommand {
         guard kept.isKept, !earlier.isEmpty else { return }
         throw CommandFailure(
             "node \(kept.node) keeps a later history than the one in service at \(earlier), and each may have keys "
-                + "that the other lacks. To continue the later one, back up the placement, stop those holders until "
-                + "they have no majority, and retry this command. To give it up, rejoin \(kept.node) with an empty "
-                + "disk")
+                + "that the other lacks. To continue the later one, back up the placement, stop \(earlier), and "
+                + "retry this command. To give it up, rejoin \(kept.node) with an empty disk")
     }
 
     /// Throws if a fenced node has more of the group than any other.
