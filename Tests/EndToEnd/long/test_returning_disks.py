@@ -100,6 +100,18 @@ def test_an_empty_holder_does_not_deny_what_a_survivor_has(federation):
     assert "orders" in federation.claviger("key", "list", "eu/acme").text
 
 
+@pytest.mark.usefixtures("ciphertext")
+def test_a_recovery_gives_up_only_the_former_incarnation_of_a_node_that_is_back(federation):
+    lose(federation, WEST, CENTRAL)
+    insist(federation, "placement", "recover", "--directory", "--yes")
+    launch(federation, WEST, CENTRAL)
+    await_voters(federation, "directory")
+
+    plan = insist(federation, "placement", "recover", "eu", "--dry-run")
+
+    assert f"the former {WEST}, the former {CENTRAL} are given up" in plan.text + plan.stderr
+
+
 def test_fenced_nodes_that_keep_their_stores_take_the_recovered_history(federation, ciphertext):
     give_up_west_and_central(federation)
     insist(federation, "key", "disable", KEY)

@@ -48,6 +48,21 @@ import Verification
         #expect(federation.advice(.quorum, "eu") == "run 'claviger placement recover eu'")
     }
 
+    @Test("Only disks that are away are to be brought back", arguments: ["n1", "the former n1"], [true, false])
+    func returnedDisks(voter: String, hasRejoined: Bool) {
+        var federation = SampleFederation(down: ["n2"])
+        federation.changeReplicas(of: 0) {
+            $0.leader = ""
+            $0.voters = ["n0", voter, "n2"]
+        }
+        federation.changeReplicas(of: 1) {
+            $0.isFenced = true
+            $0.stopped = "fenced: this replica is kept for a recovery"
+        }
+        if !hasRejoined { federation.nodes[1].facts.standing = .fenced("replaced") }
+        #expect(federation.advice(.quorum, "eu").hasPrefix("bring back n2 with"))
+    }
+
     @Test("The steps of a restore read as a sentence") func restoreSteps() {
         let advice = SampleFederation(down: ["n0", "n1", "n2"]).advice(.quorum, "eu")
         #expect(advice.contains("permanently lost, start the holders with empty disks, run 'claviger node rejoin"))

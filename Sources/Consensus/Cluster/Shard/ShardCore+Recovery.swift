@@ -127,7 +127,9 @@ extension ShardCore {
             if let stopped = group.stopped { throw stopped }
             // A learner remembers its leader however long that is silent.
             guard group.core.leader == .none || group.core.membership.learners.contains(configuration.replica) else {
-                throw .refused("group \(group.id.rawValue) has a leader")
+                throw .refused(
+                    "group \(group.id.rawValue) has a leader by now, perhaps through another operator's recovery or "
+                        + "restore: run `claviger doctor` to see what remains to be done")
             }
         }
         guard start.lastIndex.map({ $0 == (try? store.log(of: group.id))?.lastIndex }) ?? true else {

@@ -99,6 +99,8 @@ package struct GroupHealth {
     let survivors: [String]
     /// Fenced nodes that have such a replica.
     let fencedCopies: [String]
+    /// The survivors whose replica is that of their former incarnation.
+    private let keptCopies: [String]
     /// A node that is turned away although it has counted more restores than those that turn it away.
     let displaced: (restored: String, former: [String])?
 
@@ -118,6 +120,7 @@ package struct GroupHealth {
             .map(\.node)
         fencedCopies = views(at: nodes.filter(\.facts.standing.mayReturnWithStores)).filter { $0.replica.applied > 0 }
             .map(\.node)
+        keptCopies = counted.filter { $0.replica.applied > 0 && $0.replica.isFenced }.map(\.node)
         let unfenced = views(at: nodes.filter { $0.hasAnswered && !$0.isFenced }).filter { $0.replica.applied > 0 }
         let rejected = views(at: nodes.filter { $0.facts.standing == .turnedAway })
         displaced =
@@ -125,6 +128,14 @@ package struct GroupHealth {
                 let former = unfenced.filter { $0.replica.generation ?? 0 < view.replica.generation ?? 0 }
                 return former.isEmpty ? nil : (view.node, former.map(\.node))
             }.first
+    }
+
+    /// The name of a voter whose node has a later incarnation by now.
+    package static func formerVoter(of node: String) -> String { "the former \(node)" }
+
+    /// Whether a node that answers has the voter's replica, so that no disk needs to be brought back.
+    func hasReplica(of voter: String) -> Bool {
+        (survivors + fencedCopies + (fencedCopies + keptCopies).map(Self.formerVoter)).contains(voter)
     }
 
     var hasCloudGoal: Bool { group.survive?.covers(.cloud) == true }

@@ -95,7 +95,7 @@ struct RecoveryAdvice {
                 "all holders of the placement are empty: unless the placement is new, run 'claviger restore "
                 + "\(group.name)'"
         }
-        let away = (hasOnlyEmptyReplicas ? group.absent : stopped).filter { !group.survivors.contains($0) }
+        let away = (hasOnlyEmptyReplicas ? group.absent : stopped).filter { !group.hasReplica(of: $0) }
         let names = away.joined(separator: ", ")
         let bringBack =
             away.isEmpty ? "" : "bring back \(names) with their disks. Only if those disks are permanently lost, "

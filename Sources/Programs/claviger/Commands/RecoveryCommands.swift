@@ -222,8 +222,9 @@ struct RecoverCommand: AsyncParsableCommand {
     private func consequences(_ result: Result, _ loss: LossReport) -> String {
         let rows = result.survivors.map { [$0.node, "\($0.lastTerm)", "\($0.lastIndex)", "\($0.commit)"] }
         let since = result.confirmed.map { "were acknowledged after \($0)" } ?? "this node never received"
-        let verb = result.lost.count == 1 ? "is" : "are"
-        let givenUp = result.lost.isEmpty ? "" : "; \(result.lost.joined(separator: ", ")) \(verb) given up permanently"
+        let lost = result.lost.map { result.returned.contains($0) ? "the former \($0)" : $0 }
+        let verb = lost.count == 1 ? "is" : "are"
+        let givenUp = lost.isEmpty ? "" : "; \(lost.joined(separator: ", ")) \(verb) given up permanently"
         let fence = fromFenced.map { "WARNING: \($0) was fenced, so all writes since that recovery are lost too" }
         let lines: [String?] = [
             Output.table(["survivor", "last term", "last entry", "known as committed"], rows), "",

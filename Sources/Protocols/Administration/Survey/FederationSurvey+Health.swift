@@ -93,7 +93,7 @@ extension FederationSurvey {
     /// node's present one.
     private func voterName(_ name: String) -> String {
         let owner = federation.nodes.first { name.hasPrefix("replica-\($0.number).") }
-        return owner.map { "the former \($0.name)" } ?? name
+        return owner.map { GroupHealth.formerVoter(of: $0.name) } ?? name
     }
 
     /// Whether an older node serves, as far as it tells.

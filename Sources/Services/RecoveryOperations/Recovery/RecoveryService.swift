@@ -209,8 +209,8 @@ package final class RecoveryService: Sendable {
         plan.confirmedAt =
             core.cluster.freshness(of: group).map { core.wallClock() - Int64($0 / .milliseconds(1)) } ?? 0
         plan.warnings = survey.silentLearners.map { node in
-            "node \(node) does not answer and is not fenced; if it went on with the lost majority, start it first, "
-                + "or its replica loses those entries or halts when it returns"
+            "node \(node) does not answer; if it has entries that the survivors lack, start it first. Otherwise, when "
+                + "it returns, it is fenced, or its replica loses those entries or halts"
         }
         if core.cluster.fence != nil {
             plan.warnings.append(
