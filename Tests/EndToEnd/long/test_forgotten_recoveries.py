@@ -7,6 +7,7 @@ from disasters import (
     KEY,
     LEARNERS,
     NORTH,
+    SPARE,
     US,
     WEST,
     at,
@@ -14,6 +15,7 @@ from disasters import (
     await_refusal,
     await_voters,
     create_key,
+    data_of,
     insist,
     issue,
     launch,
@@ -21,9 +23,10 @@ from disasters import (
     lose,
     replace_disk,
     start_with_learners,
+    start_with_spare,
 )
 
-from local_federation import ROOT, wait_for
+from local_federation import ROOT, Federation, Programs, wait_for
 
 
 def recover(federation, *placements):
@@ -148,3 +151,50 @@ def test_a_later_history_is_kept_beside_a_majority_that_missed_it(six, continues
         launch(six, ahead)
         insist(six, "node", "rejoin", ahead)
         assert insist(six, "decrypt", *at(six, ahead), stdin=old[0]).stdout == b"old"
+
+
+@pytest.fixture
+def released_four(tmp_path):
+    """Runs the programs of 0.2, whose recoveries leave no lineage."""
+    with Federation(Programs(ROOT / ".build/released/b57767f/bin")) as federation:
+
+        def start(topology):
+            federation.up(topology)
+            return federation
+
+        yield start_with_spare(start, tmp_path)
+
+
+def test_the_latest_keys_return_after_two_survivors_have_fenced_each_other(released_four, programs):
+    four = released_four
+    four.kill(NORTH)
+    lose(four, CENTRAL)
+    recover(four, "eu")
+    launch(four, CENTRAL)
+    await_voters(four, "directory", 2)
+    insist(four, "key", "create", "eu/acme/late")
+    late = insist(four, "encrypt", "eu/acme/late", stdin=b"late").stdout
+    four.kill(WEST, CENTRAL, SPARE)
+    four.programs = programs
+    launch(four, NORTH)
+    recover(four)
+    launch(four, WEST)
+    await_fence(four, WEST)
+    launch(four, CENTRAL, SPARE)
+    await_fence(four, NORTH)
+
+    recover(four)
+    four.kill(WEST)
+    disk = data_of(four, WEST).rename(four.folder / "set-aside")
+    lose(four, NORTH)
+    launch(four, WEST, NORTH)
+    await_voters(four, "directory")
+    insist(four, "federation", "upgrade")
+    lose(four, WEST)
+    disk.rename(data_of(four, WEST))
+    launch(four, WEST)
+    insist(four, "node", "rejoin", WEST)
+    insist(four, "node", "rejoin", WEST, "--keep-stores", *at(four, SPARE))
+    insist(four, "placement", "recover", "eu", "--yes")
+
+    assert insist(four, "decrypt", stdin=late).stdout == b"late"
