@@ -34,7 +34,7 @@ extension SimulatedPartnership {
             history.isPartnerForbidden = Partner(body: row.body)?.operatedUnder.contains(Self.forbiddenLaw)
         }
         if case .backup = body { history.isPartnerForbidden = nil }
-        if case .publication(.attestWipe) = body { note(.partnerWipeAttested) }
+        if case .publication(.attestWipe) = body { followAttestation() }
         guard let key, key.name.key.hasPrefix(Self.keyPrefix) else { return }
         noteEndings(in: key)
         guard let publication = key.publication(to: subscriber.name) else { return }

@@ -44,8 +44,9 @@ final class SimulatedPartnership {
     var pullingUntil: [Int: UInt64] = [:]
     /// Whether all that the faults have left is settled. The pulls stop then, so that both sides can come to rest.
     private(set) var isAtRest = false
-    /// By side: the end of its log when the last proposal from the time of faults had arrived.
+    /// By side: the end of its log when the last proposal that could unsettle the partners had arrived.
     private var backlogEnds: [String: UInt64] = [:]
+    private var lastAttestedAt: UInt64 = 0
 
     /// Nil unless the plan has partners.
     init?(plan: SimulationPlan, keeping: Trace.Keeping) {
@@ -106,12 +107,19 @@ final class SimulatedPartnership {
         for side in [owner, subscriber] { side.federation.troubleEnds += time }
     }
 
+    /// Puts the rest off. A pull that still reports the version reopens the receipt, and only a later one closes it.
+    func followAttestation() {
+        note(.partnerWipeAttested)
+        lastAttestedAt = now
+        backlogEnds = [:]
+    }
+
     private func look() {
         checkBothSides()
         // What operators have proposed during the faults may still be committed for a while.
         let healingSince = max(owner.federation.healingSince, subscriber.federation.healingSince)
         let longestDelay: UInt64 = owner.federation.plan.faults.contains(.longDelays) ? 10_000_000_000 : 0
-        guard !isTroubled, now > healingSince + longestDelay + 3_000_000_000 else { return }
+        guard !isTroubled, now > max(healingSince + longestDelay, lastAttestedAt) + 3_000_000_000 else { return }
         guard [owner, subscriber].allSatisfy(hasAppliedBacklog), unsettled == nil else { return }
         record("the partners are at rest")
         isAtRest = true

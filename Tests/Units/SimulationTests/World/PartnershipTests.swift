@@ -63,6 +63,12 @@ struct PartnershipTests {
         #expect(result.violation == nil, "\(result.failure(commit: nil).joined(separator: "\n"))")
     }
 
+    @Test func `the partners close a receipt that a pull has reopened after an attestation`() {
+        let result = SeedRun.result(of: SimulationPlan(seed: 125_503_089_670))
+        #expect(result.violation == nil, "\(result.failure(commit: nil).joined(separator: "\n"))")
+        #expect(!result.events.missing.contains(.partnerWipeAttested))
+    }
+
     @Test("About one seed in seven has partners") func share() {
         #expect((110...180).contains((1...1000).count { SimulationPlan(seed: $0).faults.contains(.partners) }))
     }
