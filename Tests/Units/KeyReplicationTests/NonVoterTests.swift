@@ -222,6 +222,23 @@ struct NonVoterTests {
         #expect(fenced == Self.replicas(8, 9))
     }
 
+    @Test("A recovery reckons with the holders that its log does not know as voters") func possibleVoters() {
+        let ids = { (nodes: [UInt16]) in nodes.map { ReplicaID(node: $0) } }
+        let members = Membership(voters: ids([1, 2, 3]), learners: ids([4, 9]))
+        var state = Self.directory(fenced: [6])
+        #expect(state.possibleVoters(of: 2, knownAs: members, isPresent: \.hasJoined) == ids([1, 2, 3]))
+
+        // Nodes 4 and 5 have replaced nodes 2 and 3, node 9 came and left, and node 6 has no disk yet.
+        var row = DirectoryGroup(id: 2, placement: ReplicaFixture.name.placement, replicas: Self.replicas(1, 4, 5))
+        row.nonVoters = [ReplicaID(node: 6, incarnation: 2).rawValue]
+        row.departures = [
+            Departure(node: 2, version: 3, state: .wiped), Departure(node: 3, version: 3, state: .released),
+            Departure(node: 9, version: 3, state: .wiped),
+        ]
+        state.groups = [row]
+        #expect(state.possibleVoters(of: 2, knownAs: members, isPresent: \.hasJoined) == ids([1, 3, 4, 5]))
+    }
+
     @Test("A restore names the disks that joined after the backup") func afterBackup() {
         let state = Self.directory(fenced: [1, 2, 3, 8])
         let renewed = state.nodes.filter { $0.incarnation == 2 }.map(\.replica)

@@ -1,4 +1,4 @@
-import Raft
+package import Raft
 
 extension DirectoryState {
     /// Whether the replica's node has a later incarnation, so that its disk is given up.
@@ -10,6 +10,26 @@ extension DirectoryState {
     /// because it cannot know which of those vote in the history that it abandons.
     package func nodes(givenUpBy fenced: UInt16) -> [DirectoryNode] {
         nodes.filter { $0.number != fenced && !$0.isRemoved && !$0.storeID.isEmpty }
+    }
+
+    /// The replicas that could go on beside a recovery, which must therefore reach or fence each of them.
+    ///
+    /// The survivor's log may end before a move. It then lacks holders, or has learners that vote by now, and it has
+    /// voters that have wiped their replicas since.
+    ///
+    /// - Parameters:
+    ///   - members: those in the survivor's log.
+    ///   - isPresent: whether a node's present incarnation can have a replica.
+    package func possibleVoters(
+        of id: UInt64, knownAs members: Membership, isPresent: (DirectoryNode) -> Bool
+    ) -> [ReplicaID] {
+        guard let row = group(id) else { return members.allVoters }
+        let voters = members.allVoters.filter { row.departure(of: $0.node)?.state != .wiped }
+        let learners = members.learners.filter { row.involves($0.node) }
+        let known = members.replicas.map(\.node)
+        let unknown = (row.holders + row.previous).compactMap { node(ReplicaID($0).node) }
+            .filter { !$0.isRemoved && !known.contains($0.number) && isPresent($0) }
+        return Set(voters + learners + unknown.map { ReplicaID($0.replica) }).sorted()
     }
 
     /// The holders that an abandoned directory admitted, under an incarnation that this one has given to another disk
@@ -24,8 +44,7 @@ extension DirectoryState {
     }
 
     /// The disks that may have a group's keys although the rows of the replica that recovers it do not know them.
-    /// Nothing waits for a non-voter, so it can miss whole moves. In doubt a disk is named, since an operator can
-    /// attest it.
+    /// A holder that is away can miss whole moves. In doubt a disk is named, since an operator can attest it.
     ///
     /// - Parameters:
     ///   - lost: the replicas that the recovery fences.

@@ -10,11 +10,11 @@ import ServiceCore
 struct SurvivorSurvey {
     /// The most advanced log first. Of equal logs, a voter's comes first.
     private(set) var survivors: [(node: String, log: LogReport)] = []
-    /// Voters and non-voters that do not answer. A non-voter may have followed the lost majority, and so have writes
+    /// Holders that do not answer, each node once. A non-voter may have followed the lost majority, and so have writes
     /// and epoch keys of which the new history knows nothing. Its fence keeps the former out. Receipts wait for
     /// the latter, through the rows or through `DirectoryState.unknownDisks`.
     private(set) var lost: [(node: String, replica: ReplicaID)] = []
-    /// Other learners that do not answer. They are not fenced, since they cannot form a majority.
+    /// Learners of the directory that do not answer, and those that have left a placement. They are not fenced.
     private(set) var silentLearners: [String] = []
     private(set) var hasMajority = false
     /// Whether the node that asks is a non-voter, by the directory or by its own rows.
@@ -30,18 +30,17 @@ struct SurvivorSurvey {
         else { throw KMSError(.stale, "node \(core.node) has no data of \(name)") }
         let members = status.membership
         let row = state.group(group.rawValue)
-        let nonVoters = Self.nonVoters(of: row, at: core)
-        let unknown = nonVoters.isEmpty ? [] : Self.holders(of: row, beside: members, at: core)
-        isAtNonVoter = nonVoters.contains(cluster.replica.node)
+        let possibleVoters = state.possibleVoters(of: group.rawValue, knownAs: members) {
+            $0.hasJoined || cluster.isReturningWithStores($0)
+        }
+        isAtNonVoter = Self.nonVoters(of: row, at: core).contains(cluster.replica.node)
         var working: [ReplicaID] = []
-        let replicas = Set(members.replicas + unknown).sorted()
+        let replicas = Set(members.replicas + possibleVoters).sorted()
         let incarnations = replicas.map { Self.presentIncarnation(of: $0, in: state, own: cluster.replica) }
         let logs = await LogReport.ask(each: incarnations, about: group, from: core)
         for (replica, present) in zip(replicas, incarnations) {
             let entry = state.node(replica.node)
             let node = entry?.name ?? "number \(replica.node)"
-            let isVoter = members.voters.contains(replica) || members.votersOutgoing.contains(replica)
-            let isNonVoter = nonVoters.contains(replica.node) && row?.involves(replica.node) == true
             let log = logs[present]
             if let log, log.isFenced || present == replica {
                 if !survivors.contains(where: { $0.node == node }) { survivors.append((node, log)) }
@@ -54,14 +53,18 @@ struct SurvivorSurvey {
                     reason: .nodeReturning,
                     "node \(node) is coming back with its stores, which may be ahead: wait for it, or discard "
                         + "those stores with `claviger node rejoin \(node)`")
-            } else if isVoter || isNonVoter || unknown.contains(replica) {
-                guard present != replica || !cluster.network.isConnected(to: replica) else {
+            } else if possibleVoters.contains(replica) {
+                let isConnected = cluster.network.isConnected(to: present)
+                guard present != replica || !isConnected else {
                     throw KMSError(
                         reason: .nodeStillRunning,
                         "node \(node) is running, but its replica does not answer: stop the node first")
                 }
-                lost.append((node, replica))
-            } else if log == nil, present == replica {
+                // The log may end before the node's disk was replaced, and the new disk may vote by now.
+                let isSuccessorLost = row != nil && entry?.hasJoined == true && !isConnected
+                lost.removeAll { $0.replica.sharesNode(with: replica) }
+                lost.append((node, isSuccessorLost ? present : replica))
+            } else if log == nil, present == replica, members.learners.contains(replica) {
                 silentLearners.append(node)
             }
         }
@@ -90,17 +93,5 @@ struct SurvivorSurvey {
         guard let row else { return [] }
         let recorded = core.placements[row.placement]?.view.placement?.nonVotingReplicas ?? []
         return row.nonVoterNodes + recorded.map { ReplicaID($0).node }
-    }
-
-    /// The holders of which this replica has not heard. Nothing waits for a non-voter, so it can miss whole moves, and
-    /// it can join and get ahead while a voter is away.
-    private static func holders(of row: DirectoryGroup?, beside members: Membership, at core: NodeCore) -> [ReplicaID] {
-        guard let row else { return [] }
-        let state = core.directory.state
-        let known = members.replicas.map(\.node)
-        return (row.holders + row.previous).compactMap { state.node(ReplicaID($0).node) }
-            .filter { !$0.isRemoved && !known.contains($0.number) }
-            .filter { $0.hasJoined || core.cluster.isReturningWithStores($0) }
-            .map { ReplicaID($0.replica) }
     }
 }

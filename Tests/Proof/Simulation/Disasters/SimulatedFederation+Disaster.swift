@@ -79,7 +79,10 @@ extension SimulatedFederation {
                 disaster.jobs.append(Disaster.Job(group: work.group, principal: "spiffe://simulation/operator/\(name)"))
             }
         }
-        if plan.faults.contains(.fencedRecoveries) {
+        if plan.faults.contains(.missedRecoveries) {
+            disaster.fencedRecovery = FencedRecovery(from: node(lost[0]), isUnaware: true)
+            disaster.fencedRecovery?.absentees = holdersOfEarlierHistory
+        } else if plan.faults.contains(.fencedRecoveries) {
             let source = node(lost[random.draw(below: lost.count)])
             disaster.fencedRecovery = FencedRecovery(from: source, isUnaware: random.draw(below: 4) == 0)
         }
@@ -89,6 +92,7 @@ extension SimulatedFederation {
 
     /// The first placement is the one whose keys are destroyed and turned over.
     private func chooseLostNodes() -> [Int] {
+        if plan.faults.contains(.missedRecoveries) { return chooseNodesThatMissRecovery() }
         if plan.hasLineages { return chooseMajority(of: target.voters) }
         let holders = plan.placements[random.draw(below: 2) * random.draw(below: plan.placements.count)].holders
         let losesAll =

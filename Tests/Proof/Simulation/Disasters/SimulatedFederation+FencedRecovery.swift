@@ -24,6 +24,8 @@ final class FencedRecovery {
     var stage = Stage.ahead
     /// The holders that have yet to rejoin with their stores.
     var returning: [SimulatedNode] = []
+    /// The holders that miss the first recovery, until operators stop them after the second.
+    var absentees: [SimulatedNode] = []
     /// The store IDs of the disks that the source cannot know as holders: new ones, and those of a later move.
     var forgottenDisks: Set<[UInt8]> = []
 
@@ -32,10 +34,12 @@ final class FencedRecovery {
         self.isUnaware = isUnaware
     }
 
-    func isUnaware(_ node: SimulatedNode) -> Bool { isUnaware && node === source }
+    func isUnaware(_ node: SimulatedNode) -> Bool {
+        isUnaware && (node === source || absentees.contains { $0 === node })
+    }
 
     /// Whether the node's disk must not be replaced.
-    func needs(_ node: SimulatedNode) -> Bool { node === source || returning.contains { $0 === node } }
+    func needs(_ node: SimulatedNode) -> Bool { ([source] + returning + absentees).contains { $0 === node } }
 
     /// What is still to be done, or nil.
     var pending: String? { stage == .recovered ? nil : "the directory is not recovered from \(source.name)" }
@@ -59,11 +63,13 @@ extension SimulatedFederation {
         switch recovery.stage {
         case .ahead:
             introduceNextDisk(of: recovery.source)
-            if random.draw(below: 20) == 0 { movePlacement(from: recovery.source) }
+            if recovery.absentees.isEmpty, random.draw(below: 20) == 0 { movePlacement(from: recovery.source) }
             let isDue = recovery.isUnaware ? disaster.toRecover.allSatisfy(worksAgain) : recovery.source.hasStoredFence
             if isDue, random.draw(below: 40) == 0 { loseSurvivors(recovery) }
         case .recovering: if recovery.job.busyUntil <= now { continueFromSource(recovery) }
-        case .recovered: for node in recovery.returning { rejoinWithStores(node, in: recovery) }
+        case .recovered:
+            for node in recovery.returning { rejoinWithStores(node, in: recovery) }
+            stopEarlierHistory(in: recovery)
         }
     }
 
@@ -100,6 +106,7 @@ extension SimulatedFederation {
         }
         for node in nodes where node !== recovery.source { giveUp(node, among: []) }
         guard recovery.isUnaware else { return }
+        dropAbsenteesThatAreAhead(in: recovery)
         checker.groups[SimulationPlan.directory]?.isLost = true
         recovery.source.isSwitchedOff = false
         restart(recovery.source)
@@ -159,7 +166,9 @@ extension SimulatedFederation {
         recovery.returning = nodes.filter {
             !recovery.isUnaware && $0 !== recovery.source && hasUsableStores($0) && random.draw(below: 2) == 0
         }
-        for node in nodes where node !== recovery.source {
+        if plan.faults.contains(.missedRecoveries) { recovery.returning = [holderOfLaterHistory] }
+        bringAbsenteesBack(recovery)
+        for node in nodes where node.isGivenUp {
             checker.require(
                 recovery.isUnaware || target.directory.node(UInt16(node.number))?.storeID != node.storeID, "I87",
                 "the directory still names the disk of \(node.name), which has an abandoned history")

@@ -52,7 +52,8 @@ extension SimulatedFederation {
 
     /// Operators wait for every node that keeps its stores, and raise an incarnation if the command asks for it.
     func recoverFromKeptReplicas(_ job: Disaster.Job) {
-        guard let recovery = disaster.fencedRecovery, recovery.returning.isEmpty else { return }
+        guard let recovery = disaster.fencedRecovery, recovery.returning.isEmpty, recovery.absentees.isEmpty
+        else { return }
         let group = job.group
         let survivors = nodes.filter { !$0.isGivenUp }
         guard let node = survivors.max(by: { $0.lastPosition(of: group) < $1.lastPosition(of: group) }),
@@ -73,7 +74,8 @@ extension SimulatedFederation {
             return raiseIncarnation(of: entry, store: newStoreID())
         }
         events.note(node === recovery.source ? .placementRecoveredFromFenced : .recoveredFromKeptStores)
-        let lost = members.allVoters.filter { voter in !survivors.contains { $0.replica.sharesNode(with: voter) } }
+        let holders = node.directory.state.possibleVoters(of: group.rawValue, knownAs: members, isPresent: \.hasJoined)
+        let lost = holders.filter { holder in !survivors.contains { $0.replica.sharesNode(with: holder) } }
         recover(job, from: node, among: survivors, lost: lost)
     }
 
@@ -98,9 +100,14 @@ extension SimulatedFederation {
     /// As in `PlacementController`, a kept replica goes once another holder leads a history that is not an earlier one.
     func removeIfSuperseded(_ group: GroupID, at node: SimulatedNode) {
         guard let leader = leader(of: group), answers(leader, node),
-            node.lastPosition(of: group).term <= leader.lastPosition(of: group).term,
             let needed = leader.view(of: group)?.neededCheckValues
         else { return }
+        guard node.lastPosition(of: group).term <= leader.lastPosition(of: group).term else {
+            return events.note(.laterHistoryKept)
+        }
+        checker.require(
+            checker.groups[group]?.isLost == false, "I90",
+            "group \(group.rawValue): \(node.name) removes its kept replica before a recovery has chosen a history")
         record(.management, node, about: group, "removes its kept replica")
         events.note(.keptReplicaRemoved)
         node.epochKeys[group] = node.epochKeys[group]?.filter { needed.contains([UInt8](bigEndian: $0.value)) }

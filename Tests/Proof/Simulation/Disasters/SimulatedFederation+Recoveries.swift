@@ -154,6 +154,7 @@ extension SimulatedFederation {
             guard case .group(let row)? = applied.outcome as? DirectoryOutcome, let founder = row.founder else {
                 return events.note(.claimRefused)
             }
+            checkAbsentHoldersAreFenced(of: row, in: node.directory.state)
             proceed(job, at: node) { next(Term(founder.term)) }
         }
     }

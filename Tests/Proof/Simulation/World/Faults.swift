@@ -73,8 +73,10 @@ package struct Faults: OptionSet, Hashable, Sendable {
     package static let fencedRecoveries = Faults(rawValue: 1 << 39)
     /// The federation was set up anew, and disks of the earlier one connect to its nodes.
     package static let earlierDisks = Faults(rawValue: 1 << 40)
+    /// As `fencedRecoveries`, and most holders of a placement serve its earlier history, since they missed the first.
+    package static let missedRecoveries = Faults(rawValue: 1 << 41)
     /// What gives the directory several lineages. No seed draws these, because they switch most other faults off.
-    package static let lineages: Faults = [.fencedRecoveries, .earlierDisks]
+    package static let lineages: Faults = [.fencedRecoveries, .earlierDisks, .missedRecoveries]
     /// The faults that stay on beside `lineages`.
     package static let withLineages: Faults = [
         .loss, .duplication, .reordering, .oneWayCuts, .partitions, .pauses, .crashes, .writeCrashes, .powerLoss,
@@ -140,6 +142,7 @@ package struct Faults: OptionSet, Hashable, Sendable {
         (.nonVoters, "non-voters"), (.caches, "caches"),
         (.backgroundWork, "background-work"), (.floods, "floods"),
         (.fencedRecoveries, "fenced-recoveries"), (.earlierDisks, "earlier-disks"),
+        (.missedRecoveries, "missed-recoveries"),
     ]
 
     var elements: [Faults] { Self.names.map(\.fault).filter(contains) }

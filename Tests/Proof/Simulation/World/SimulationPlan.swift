@@ -196,10 +196,16 @@ package struct SimulationPlan: Hashable, Sendable {
         plan.nodes = max(nodes, 3)
         plan.placements = []
         plan.clients = 0
-        if faults.contains(.fencedRecoveries), var placement = placements.first {
+        if faults.contains(.missedRecoveries) { plan.faults.insert(.fencedRecoveries) }
+        if plan.faults.contains(.fencedRecoveries), var placement = placements.first {
             // On the directory's voters it loses its majority with the directory, and the fenced node has a replica.
             placement.group = GroupID(2)
             placement.holders = Array(1...SimulatedManager.directoryVoters(of: plan.nodes))
+            if faults.contains(.missedRecoveries) {
+                // Seven nodes are the fewest of which two have no vote in the directory.
+                plan.nodes = 7
+                placement.holders = [1, 6, 7]
+            }
             placement.jurisdictions = Set(regions.map(\.jurisdiction)).sorted()
             plan.placements = [placement]
             plan.clients = min(clients, 2)

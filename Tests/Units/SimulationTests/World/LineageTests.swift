@@ -15,7 +15,8 @@ struct LineageTests {
             ]
         ),
         (.earlierDisks, [.earlierDiskTurnedAway, .earlierDiskFenced, .earlierDiskMetEmptyDisk]),
-        (.lineages, [.recoveredFromFenced, .earlierDiskFenced]),
+        ([.fencedRecoveries, .earlierDisks], [.recoveredFromFenced, .earlierDiskFenced]),
+        (.missedRecoveries, [.laterHistoryKept, .earlierHistoryStopped, .recoveredFromKeptStores]),
     ]
 
     @Test("Disks of another lineage stop no node in service, and all nodes end in one history", arguments: kinds)

@@ -1,0 +1,52 @@
+import KeyModel
+import Raft
+
+/// Two of a placement's three holders miss its recovery, and the directory then forgets that it has fenced them. They
+/// serve the earlier history until operators continue the later one, which the third holder has kept.
+extension SimulatedFederation {
+    /// The holder from which the placement is recovered, both times.
+    var holderOfLaterHistory: SimulatedNode { node(plan.placements[0].holders[0]) }
+
+    /// These have no vote in the directory, so its recoveries do not fence them.
+    var holdersOfEarlierHistory: [SimulatedNode] { plan.placements[0].holders.dropFirst().map { node($0) } }
+
+    /// Takes a majority of the directory's voters and of the placement's holders.
+    func chooseNodesThatMissRecovery() -> [Int] {
+        let others = target.voters.filter { $0 != holderOfLaterHistory.number }
+        return choose(target.voters.count / 2 + 1, of: others).sorted() + holdersOfEarlierHistory.map(\.number)
+    }
+
+    /// A directory halts at a node that has more of it than the survivor. Operators give such a node an empty disk.
+    func dropAbsenteesThatAreAhead(in recovery: FencedRecovery) {
+        let end = recovery.source.lastPosition(of: SimulationPlan.directory)
+        recovery.absentees.removeAll { $0.lastPosition(of: SimulationPlan.directory) > end }
+    }
+
+    func bringAbsenteesBack(_ recovery: FencedRecovery) {
+        for node in recovery.absentees {
+            record(.fault, node, "RETURNS, and is not fenced")
+            takeBack(node)
+            restart(node)
+        }
+    }
+
+    /// Operators choose the later history, so they stop the holders of the earlier one. Somebody starts those again.
+    func stopEarlierHistory(in recovery: FencedRecovery) {
+        guard !recovery.absentees.isEmpty, recovery.returning.isEmpty, random.draw(below: 40) == 0 else { return }
+        let stopped = exchange(&recovery.absentees, with: [])
+        let returnsAt = now + milliseconds(100..<6000)
+        record(.management, nil, "the holders of the earlier history are stopped")
+        events.note(.earlierHistoryStopped)
+        for node in stopped { lose(node, among: stopped.map(\.number), returningAt: returnsAt) }
+    }
+
+    /// I89: a holder that a recovery leaves out is fenced, whether or not the survivor's log knows it.
+    func checkAbsentHoldersAreFenced(of row: DirectoryGroup, in state: DirectoryState) {
+        for node in nodes where node.isGivenUp && node.lastPosition(of: GroupID(row.id)) != .zero {
+            checker.require(
+                !row.holderNodes.contains(UInt16(node.number))
+                    || state.node(UInt16(node.number))?.storeID != node.storeID,
+                "I89", "group \(row.id) goes on without \(node.name), which is not fenced")
+        }
+    }
+}
