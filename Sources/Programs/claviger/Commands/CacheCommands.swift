@@ -94,7 +94,7 @@ struct CacheCommand: ParsableCommand {
             do {
                 try await Interruption.guarding(against: [SIGINT, SIGTERM]) {
                     try await server.run {
-                        try Console.say(line)
+                        ServerOutput.announce(line)
                         ServiceManager.notify(.ready)
                     }
                 }

@@ -53,7 +53,8 @@ struct ConsoleCommand: AsyncParsableCommand {
         do {
             try await Interruption.guarding {
                 try printLink(of: console)
-                Console.complain("Open the link within a minute. Enter prints another, and Ctrl-C stops the console.")
+                ServerOutput.complain(
+                    "Open the link within a minute. Enter prints another, and Ctrl-C stops the console.")
                 await warnOfUnknownJurisdictions(client)
                 for await _ in Self.typedLines() { try printLink(of: console) }
                 // The console also serves without a terminal.
@@ -88,7 +89,7 @@ struct ConsoleCommand: AsyncParsableCommand {
         let known = Set(described.regions.flatMap(\.jurisdictions) + described.placements.flatMap(\.jurisdictions))
         let names = PrintableText.escaped(known.sorted().joined(separator: ", "))
         for name in jurisdiction where !known.isEmpty && !known.contains(name) {
-            Console.complain(
+            ServerOutput.complain(
                 "warning: no region has the jurisdiction \(name), so all placements are closed; the topology has "
                     + names)
         }
@@ -96,7 +97,7 @@ struct ConsoleCommand: AsyncParsableCommand {
 
     private func printLink(of console: WebConsole) throws {
         let link = console.newLink()
-        try federation.output.item(["link": link], text: link)
+        try ServerOutput.print { [federation] in try federation.output.item(["link": link], text: link) }
     }
 
     /// One element for each line of standard input, until its end.

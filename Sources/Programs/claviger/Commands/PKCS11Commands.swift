@@ -104,7 +104,7 @@ struct PKCS11Command: ParsableCommand {
             do {
                 try await Interruption.guarding(against: [SIGINT, SIGTERM]) {
                     try await server.listen()
-                    try Console.say(line)
+                    ServerOutput.announce(line)
                     ServiceManager.notify(.ready)
                     await server.keepListening()
                 }
@@ -137,13 +137,13 @@ struct PKCS11Command: ParsableCommand {
             else { return }
             let known = described.regions.map(\.name)
             for name in region where !known.isEmpty && !known.contains(name) {
-                Console.complain("warning: --region \(name) has no effect, because the topology has no such region")
+                ServerOutput.complain("warning: --region \(name) has no effect, because the topology has no such region")
             }
         }
 
         private func warnOfOpenPINFile() {
             guard let mode = PrivateFile.permissions(of: pinFile), mode & S_IROTH != 0 else { return }
-            Console.complain("warning: the mode of \(pinFile) lets everybody read the PIN: use `chmod o-r`")
+            ServerOutput.complain("warning: the mode of \(pinFile) lets everybody read the PIN: use `chmod o-r`")
         }
 
         private func pin() throws -> TokenPIN {

@@ -95,7 +95,7 @@ struct ProxyCommand: AsyncParsableCommand {
             try await Interruption.guarding(against: [SIGINT, SIGTERM]) {
                 _ = try await server.listen(at: listen)
                 let url = "\(shown == nil ? "http" : "https")://\(listen)"
-                try Console.say(
+                ServerOutput.announce(
                     "proxy of \(placement) listens on \(url); nodes that serve: \(serving) of \(node.count)")
                 ServiceManager.notify(.ready)
                 await keepCurrent(shown, of: server, logger: logger)

@@ -52,7 +52,7 @@ extension AuthorityCommand {
                 try await Interruption.guarding { [listen] in
                     _ = try await server.listen(on: listen)
                     logger.notice("signer started", metadata: [LogKey.programVersion: "\(ProgramVersion.reported)"])
-                    try Console.say("signer of \(server.trustDomain) listens on \(listen)")
+                    ServerOutput.announce("signer of \(server.trustDomain) listens on \(listen)")
                     ServiceManager.notify(.ready)
                     await server.run()
                 }
