@@ -36,11 +36,16 @@ package struct MembershipPlan: Hashable, Sendable {
     /// The step from the members that the leader has.
     package func next(from status: GroupStatus) -> Step {
         guard status.isLeader else { return .wait }
-        let caughtUp = status.matches.filter { $0.isActive && $0.match.rawValue + Self.slack >= status.commit.rawValue }
+        let caughtUp = status.matches.filter { Self.hasCaughtUp($0, with: status.commit) }
         return next(from: status.membership, leader: status.leader, caughtUp: caughtUp.map(\.replica))
     }
 
-    /// As above; `caughtUp` are the members that answer and lack little.
+    /// However short the log is, the member must have some of it. One of another history answers until it halts.
+    package static func hasCaughtUp(_ member: ReplicaMatch, with commit: LogIndex) -> Bool {
+        member.isActive && member.match > .zero && member.match.rawValue + slack >= commit.rawValue
+    }
+
+    /// The step from these members, of which `caughtUp` answer and lack little.
     package func next(from members: Membership, leader: ReplicaID, caughtUp: [ReplicaID]) -> Step {
         guard !members.isJoint else { return .wait }
         let wanted = voters + learners

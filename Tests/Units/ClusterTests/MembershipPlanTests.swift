@@ -28,6 +28,17 @@ struct MembershipPlanTests {
         #expect(next(to: [1, 2, 3]) == .done)
     }
 
+    @Test("A member that has none of the log has not caught up, however short the log is")
+    func needsSomeOfTheLog() {
+        func hasCaughtUp(match: UInt64, commit: UInt64) -> Bool {
+            let member = ReplicaMatch(replica: ReplicaID(node: 2), match: LogIndex(match), isActive: true)
+            return MembershipPlan.hasCaughtUp(member, with: LogIndex(commit))
+        }
+        #expect(!hasCaughtUp(match: 0, commit: 37))
+        #expect(hasCaughtUp(match: 30, commit: 37))
+        #expect(!hasCaughtUp(match: 30, commit: 100))
+    }
+
     @Test("A leader never removes itself")
     func handsOver() {
         #expect(next(learners: [4], to: [2, 3, 4], behind: [2]) == .handOver(ids([3])))

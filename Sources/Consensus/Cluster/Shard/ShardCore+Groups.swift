@@ -163,4 +163,10 @@ package struct ReplicaMatch: Hashable, Sendable {
     package var replica: ReplicaID
     package var match: LogIndex
     package var isActive: Bool
+
+    package init(replica: ReplicaID, match: LogIndex, isActive: Bool) {
+        self.replica = replica
+        self.match = match
+        self.isActive = isActive
+    }
 }
