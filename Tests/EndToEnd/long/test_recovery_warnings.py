@@ -2,7 +2,7 @@
 
 import json
 
-from disasters import CENTRAL, WEST, insist
+from disasters import CENTRAL, WEST, await_voters, insist, launch, lose
 from restore_site import RestoreSite
 
 from local_federation import ROOT
@@ -52,3 +52,21 @@ def test_a_recovery_doubts_exports_and_backups_that_are_ahead_but_older(federati
     assert "may come from another federation" in rehearse("--audit older.jsonl")["auditReach"][-1]
     assert "another federation" not in " ".join(rehearse("--audit eu.jsonl")["auditReach"])
     assert "may belong to another federation" in rehearse("--backups vault/backups")["newestBackup"]["text"]
+
+
+def test_a_backup_from_before_a_recovery_is_not_called_merely_behind(federation):
+    site = RestoreSite(federation)
+    site.create("orders")
+    site.back_up()
+
+    def compare_after_a_loss():
+        lose(federation, WEST, CENTRAL)
+        site.insist("placement recover --directory --yes")
+        result = json.loads(site.insist("placement recover eu --yes --output json --backups vault/backups").stdout)
+        launch(federation, WEST, CENTRAL)
+        await_voters(federation, "directory")
+        await_voters(federation, "eu")
+        return result["newestBackup"]["text"]
+
+    assert "keep it" not in compare_after_a_loss()
+    assert "is behind the survivor. It may be from a history" in compare_after_a_loss()

@@ -16,6 +16,14 @@ import Verification
         #expect(rejoins)
     }
 
+    @Test("A replica of an abandoned history rejoins with an empty disk") func halted() {
+        var federation = SampleFederation()
+        federation.changeReplicas(of: 2) { $0.stopped = "the leader lacks entries: acknowledged writes are gone there" }
+        let advice = federation.findings().compactMap(\.advice)
+        let rejoins = advice.contains { $0.hasSuffix("with an empty one, and run 'claviger node rejoin n2'") }
+        #expect(rejoins)
+    }
+
     @Test("The directory is recovered before a placement") func directoryFirst() {
         let lost = SampleFederation(down: ["n1", "n2"], withDirectory: true)
         #expect(lost.advice(.quorum, "directory").hasSuffix("'claviger placement recover --directory'"))
@@ -135,6 +143,26 @@ import Verification
         }
         #expect(federation.advice(.node, "n2").contains("empty one"))
         #expect(!SampleFederation(down: ["n2"]).advice(.node, "n2").contains("empty one"))
+    }
+
+    @Test("A later history that is not in service is a failure", arguments: [true, false])
+    func laterHistory(hasRejoined: Bool) {
+        func federation(lastTerm: UInt64) -> SampleFederation {
+            var federation = SampleFederation()
+            federation.changeReplicas(of: 2) {
+                $0.isFenced = true
+                $0.stopped = "fenced: this replica is kept for a recovery"
+                $0.lastTerm = lastTerm
+            }
+            if !hasRejoined { federation.nodes[2].facts.standing = .fenced("replaced") }
+            return federation
+        }
+        let divided = federation(lastTerm: 2_000_000)
+        let advice = divided.findings().compactMap(\.advice).joined(separator: "\n")
+        #expect(divided.complaints().contains("failure history eu"))
+        #expect(divided.advice(.history, "eu").contains("'claviger node rejoin n2 --keep-stores'") == !hasRejoined)
+        #expect(!advice.contains("remove 'store'"))
+        #expect(!federation(lastTerm: 3).complaints().contains("failure history eu"))
     }
 
     @Test("Two leaders are rivals if each has a majority or they share a term") func rivals() {

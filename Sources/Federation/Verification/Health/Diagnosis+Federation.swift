@@ -216,6 +216,15 @@ extension Diagnosis {
                 advice: "stop \(names), set their disks aside, and start them with the disks that they had since the "
                     + "restore; keep the disk of \(restored)")
         }
+        if let node = group.holderOfLaterHistory {
+            let names = group.running.map(\.node).joined(separator: ", ")
+            let rejoin = group.fencedCopies.contains(node) ? "'claviger node rejoin \(node) --keep-stores', then " : ""
+            add(
+                .failure, .history, group.name,
+                "\(node) has a later history than the one in service at \(names), which may serve disabled keys",
+                advice: "keep the disk of \(node), and run \(rejoin)'claviger placement recover \(group.name) "
+                    + "--dry-run', which says how to choose between them")
+        }
         guard let (one, other) = group.diverged else { return }
         add(
             .failure, .history, group.name,

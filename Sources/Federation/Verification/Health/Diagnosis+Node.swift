@@ -83,7 +83,12 @@ extension Diagnosis {
                 "the store may have been rolled back, and may have wiped epoch keys again. If all groups have a "
                 + "majority, stop the node, remove 'store' from its data directory, start it, and run '\(rejoin)'"
         }
-        guard replica.placement.isEmpty, reason.hasSuffix("acknowledged writes are gone there") else { return readLog }
+        guard reason.hasSuffix("acknowledged writes are gone there") else { return readLog }
+        guard replica.placement.isEmpty else {
+            return
+                "the replica has writes that its leader lacks, so keep its disk. If a recovery gave them up and all "
+                + "groups have a majority, set the disk aside, start the node with an empty one, and run '\(rejoin)'"
+        }
         return
             "the node learns of no more revocations. If the directory was recovered without it, keep its disk: stop "
             + "the node, run '\(rejoin)' and '\(rejoin) --keep-stores', and start it"

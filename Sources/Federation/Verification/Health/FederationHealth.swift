@@ -101,6 +101,8 @@ package struct GroupHealth {
     let fencedCopies: [String]
     /// The survivors whose replica is that of their former incarnation.
     private let keptCopies: [String]
+    /// The replicas that wait for a recovery, also at fenced nodes.
+    private let waiting: [View]
     /// A node that is turned away although it has counted more restores than those that turn it away.
     let displaced: (restored: String, former: [String])?
 
@@ -121,6 +123,7 @@ package struct GroupHealth {
         fencedCopies = views(at: nodes.filter(\.facts.standing.mayReturnWithStores)).filter { $0.replica.applied > 0 }
             .map(\.node)
         keptCopies = counted.filter { $0.replica.applied > 0 && $0.replica.isFenced }.map(\.node)
+        waiting = counted.filter(\.replica.isFenced) + views(at: nodes.filter(\.facts.standing.mayReturnWithStores))
         let unfenced = views(at: nodes.filter { $0.hasAnswered && !$0.isFenced }).filter { $0.replica.applied > 0 }
         let rejected = views(at: nodes.filter { $0.facts.standing == .turnedAway })
         displaced =
@@ -170,6 +173,13 @@ package struct GroupHealth {
             return sharesTerm || followers > leader.replica.voters.count / 2
         }
         return rivals.count > 1 ? rivals : []
+    }
+
+    /// A node whose replica has stopped in a later history than the one in service. Holders that missed a recovery go
+    /// on below its term.
+    var holderOfLaterHistory: String? {
+        guard !isDirectory, hasMajority, let term = running.map(\.replica.term).max() else { return nil }
+        return waiting.filter { $0.replica.lastTerm > term }.max { $0.replica.lastTerm < $1.replica.lastTerm }?.node
     }
 
     /// Two replicas that have applied equally much, and count different numbers of restores.

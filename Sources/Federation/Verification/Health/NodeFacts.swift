@@ -27,6 +27,8 @@ package struct NodeFacts: Sendable {
         /// Empty for none.
         package var leader = ""
         package var term: UInt64 = 0
+        /// The term of the last entry in its log; zero if the node does not tell.
+        package var lastTerm: UInt64 = 0
         package var applied: UInt64 = 0
         package var voters: [String] = []
         /// Counts the restores in its history. Nil if the node does not tell.

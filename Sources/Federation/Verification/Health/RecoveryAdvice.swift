@@ -14,7 +14,7 @@ struct RecoveryAdvice {
                 group.voters.contains(node.name) || group.group.holders.contains(node.name)
                 || group.group.nonVoters.contains(node.name)
                 || node.facts.replicas.contains { $0.group == group.group.id || $0.placement == group.group.placement }
-            let isDivided = !group.rivals.isEmpty || group.displaced != nil
+            let isDivided = !group.rivals.isEmpty || group.displaced != nil || group.holderOfLaterHistory == node.name
             let isDown = !group.hasMajority || closed.contains(group.group.placement) || isDivided
             // Once a node is fenced, the directory no longer names it as a holder.
             let mayHaveHeld = !node.hasAnswered && group.survivors.contains { !group.running.map(\.node).contains($0) }

@@ -49,7 +49,11 @@ struct BackupComparison: Encodable {
         guard saved > survivor else {
             let standing = saved == survivor ? Standing.level : .behind
             let words = standing == .level ? "level with" : "behind"
-            self.init(standing: standing, backup: manifest.id, text: "\(subject), and is \(words) the survivor")
+            let caveat =
+                survivor.mayFollowRecovery(since: saved)
+                ? ". It may be from a history that an earlier recovery gave up, so keep it: it may have other keys" : ""
+            let text = "\(subject), and is \(words) the survivor\(caveat)"
+            self.init(standing: standing, backup: manifest.id, text: text)
             return
         }
         let caveat =
@@ -78,6 +82,13 @@ struct LogEnd: Comparable {
     let generation: UInt64
     let term: UInt64
     let index: UInt64
+
+    /// The fewest terms that a recovery skips, at any feature level.
+    private static let recoveryGap: UInt64 = 1000
+
+    func mayFollowRecovery(since earlier: LogEnd) -> Bool {
+        term > earlier.term && term - earlier.term >= Self.recoveryGap
+    }
 
     static func < (left: LogEnd, right: LogEnd) -> Bool {
         (left.generation, left.term, left.index) < (right.generation, right.term, right.index)

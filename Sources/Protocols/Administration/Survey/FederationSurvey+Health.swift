@@ -77,6 +77,7 @@ extension FederationSurvey {
         var replica = NodeFacts.Replica(group: group.id, placement: placement?.name ?? group.storedPlacement)
         replica.leader = group.leader
         replica.term = group.term
+        replica.lastTerm = group.lastTerm
         replica.applied = group.applied
         replica.voters = group.replicas.filter(\.isVoter).map { voterName($0.node) }
         replica.generation = group.hasGeneration ? group.generation : nil
