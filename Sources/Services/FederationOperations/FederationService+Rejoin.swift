@@ -120,6 +120,6 @@ extension PeerDiskRegistry {
     /// The stores of the node's earlier incarnations that this node has met.
     fileprivate func formerStores(of node: DirectoryNode) -> [[UInt8]] {
         let met = (1..<node.incarnation).compactMap { store(of: ReplicaID(node: node.number, incarnation: $0)) }
-        return met + (abandonedDisk(of: node.number).map { [$0.store] } ?? [])
+        return met + [replacedStore(of: node.number), abandonedDisk(of: node.number)?.store].compactMap(\.self)
     }
 }

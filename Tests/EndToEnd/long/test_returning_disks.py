@@ -65,8 +65,10 @@ def test_a_placement_is_recovered_from_the_store_of_a_fenced_node_that_is_ahead(
         assert insist(federation, "decrypt", *at(federation, node), stdin=late).stdout == b"late"
 
 
+# Only eu-north has met the disk before.
+@pytest.mark.parametrize("asked", [NORTH, CENTRAL])
 @pytest.mark.usefixtures("ciphertext")
-def test_a_disk_returns_after_its_node_has_run_on_an_empty_one(federation):
+def test_a_disk_returns_after_its_node_has_run_on_an_empty_one(federation, asked):
     federation.kill(NORTH)
     insist(federation, "key", "create", LATE)
     late = insist(federation, "encrypt", LATE, *at(federation, WEST), stdin=b"late").stdout
@@ -83,7 +85,7 @@ def test_a_disk_returns_after_its_node_has_run_on_an_empty_one(federation):
     await_fence(federation, WEST)
 
     insist(federation, "node", "rejoin", WEST)
-    insist(federation, "node", "rejoin", WEST, "--keep-stores", *at(federation, NORTH))
+    insist(federation, "node", "rejoin", WEST, "--keep-stores", *at(federation, asked))
     insist(federation, "placement", "recover", "eu", "--yes")
 
     assert insist(federation, "decrypt", stdin=late).stdout == b"late"

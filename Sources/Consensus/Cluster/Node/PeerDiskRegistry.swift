@@ -45,6 +45,8 @@ package final class PeerDiskRegistry: Sendable {
         var abandoned: [UInt16: RejoinOffer] = [:]
         /// By node: the store with which it last asked to connect.
         var presented: [UInt16: [UInt8]] = [:]
+        /// By node: that store, if it has a directory and belongs to an incarnation that was replaced.
+        var replaced: [UInt16: [UInt8]] = [:]
         var storedLineage: DirectoryLineage?
         var directory = Directory { _ in nil }
     }
@@ -89,6 +91,9 @@ package final class PeerDiskRegistry: Sendable {
     /// The store with which the node last asked to connect, whether or not it was let in.
     package func presentedStore(of node: UInt16) -> [UInt8]? { state.withLock { $0.presented[node] } }
 
+    /// The store of a replaced incarnation on which the node runs. It may be older than this node's own disk.
+    package func replacedStore(of node: UInt16) -> [UInt8]? { state.withLock { $0.replaced[node] } }
+
     /// The value that must be written down under `key` for a replica that is new.
     package func fact(of replica: ReplicaID) -> [UInt8]? { state.withLock { $0.sightings[replica]?.fact } }
 
@@ -125,7 +130,10 @@ package final class PeerDiskRegistry: Sendable {
         let node = hello.replica.node
         let incarnation = hello.replica.incarnation
         let directory = state.withLock { $0.directory }
-        state.withLock { $0.presented[node] = hello.store }
+        state.withLock { state in
+            state.presented[node] = hello.store
+            state.replaced[node] = nil
+        }
         let isLater = isOfLaterLineage(hello)
         let history = isLater ? hello.lineage : lineage ?? hello.lineage
         let entry = isLater ? nil : directory.entry(node)
@@ -147,6 +155,7 @@ package final class PeerDiskRegistry: Sendable {
                 // to a federation that was set up anew, and then this node is the outdated one.
                 let met = state.sightings[hello.replica]
                 let isOtherDisk = met?.belongs(to: history) == true && met?.store != hello.store
+                if !isOtherDisk, hello.lineage != nil { state.replaced[node] = hello.store }
                 let cause: DiskRefusal.Cause =
                     isOtherDisk ? .replaced : .fenced(incarnation: incarnation, newest: newest)
                 return (DiskRefusal(cause, of: hello.node, offer: offer), false)

@@ -59,8 +59,11 @@ struct NodeCommand: ParsableCommand {
 
         func run() async throws {
             try await node.change { client in
-                if keepStores { try await checkStores(client) }
-                return try await client.rejoinNode(node.name, keepingStores: keepStores)
+                guard keepStores else { return try await client.rejoinNode(node.name, keepingStores: false) }
+                try await checkStores(client)
+                let response = try await client.rejoinNode(node.name, keepingStores: true)
+                try await waitWhileFenced(client)
+                return response
             }
         }
 
@@ -72,13 +75,29 @@ struct NodeCommand: ParsableCommand {
                     "--keep-stores requires feature level 5: run `claviger federation upgrade`. For that, set the "
                         + "disks of fenced nodes aside and start them with empty ones. Then put those disks back")
             }
-            guard let status = try? await client.nodeStatus(node: node.name, timeout: .seconds(3)),
-                !status.fence.isEmpty
-            else { return }
-            guard NodeFacts.Standing.fenced(status.fence).mayReturnWithStores else {
+            guard let fence = await fence(client) else { return }
+            guard NodeFacts.Standing.fenced(fence).mayReturnWithStores else {
                 throw CommandFailure(
-                    "this disk cannot rejoin the federation (\(status.fence)): start the node with another disk")
+                    "this disk cannot rejoin the federation (\(fence)): start the node with another disk")
             }
+        }
+
+        /// A node that runs takes the incarnation within seconds, unless it was given to another of its disks.
+        private func waitWhileFenced(_ client: FailoverClient) async throws {
+            let end = ContinuousClock.now + .seconds(30)
+            while await fence(client) != nil {
+                guard .now < end else {
+                    throw CommandFailure(
+                        "node \(node.name) is still fenced after 30 s: keep its disk, check that it reaches its "
+                            + "peers, and repeat this command with the --endpoint of a node that has met that disk")
+                }
+                try await Task.sleep(for: .milliseconds(200))
+            }
+        }
+
+        /// Why the node is fenced; nil if it is not, or does not answer.
+        private func fence(_ client: FailoverClient) async -> String? {
+            try? await client.probeStatus(node: node.name, timeout: .seconds(3)).fence.unlessEmpty
         }
     }
 }

@@ -137,7 +137,8 @@ struct PKCS11Command: ParsableCommand {
             else { return }
             let known = described.regions.map(\.name)
             for name in region where !known.isEmpty && !known.contains(name) {
-                ServerOutput.complain("warning: --region \(name) has no effect, because the topology has no such region")
+                ServerOutput.complain(
+                    "warning: --region \(name) has no effect, because the topology has no such region")
             }
         }
 
