@@ -16,6 +16,8 @@ from disasters import (
     start_with_learners,
 )
 
+from local_federation import wait_for
+
 KEY = "us/acme/orders"
 BEFORE = "servePlaintextAt: [EU], regions: [eu-west, eu-central, eu-north]"
 AFTER = "regions: [eu-north, us]"
@@ -48,7 +50,10 @@ def test_a_voter_that_missed_a_move_has_the_new_holders_fenced(six, former_holde
     sealed = insist(six, "encrypt", KEY, *at(six, NORTH), stdin=b"order").stdout
     successors = move_without_north(six)
     launch(six, NORTH)
-    if not former_holders_run:
+    if former_holders_run:
+        advice = f"bring back {', '.join(successors)} with their disks"
+        wait_for("the doctor names the new holders", lambda: advice in six.claviger("doctor", check=False).text)
+    else:
         six.kill(WEST, CENTRAL)
         insist(six, "placement", "recover", "--directory", "--yes")
 

@@ -71,6 +71,17 @@ import Verification
         #expect(federation.advice(.quorum, "eu").hasPrefix("bring back n2 with"))
     }
 
+    @Test("After a missed move, the present holders are to be brought back") func missedMove() {
+        var federation = SampleFederation(["a", "b", "c", "d", "e"], down: ["n2", "n3", "n4"])
+        federation.groups = [.init(id: 2, placement: "eu", holders: ["n0", "n3", "n4"], wiped: ["n1", "n2"])]
+        federation.nodes[1].facts.replicas = []
+        federation.changeReplicas(of: 0) {
+            $0.leader = ""
+            $0.voters = ["n0", "n1", "n2"]
+        }
+        #expect(federation.advice(.quorum, "eu").hasPrefix("bring back n3, n4 with"))
+    }
+
     @Test("The steps of a restore read as a sentence") func restoreSteps() {
         let advice = SampleFederation(down: ["n0", "n1", "n2"]).advice(.quorum, "eu")
         #expect(advice.contains("permanently lost, start the holders with empty disks, run 'claviger node rejoin"))

@@ -63,15 +63,19 @@ package struct FederationHealth: Sendable {
         let survive: FailureDomain?
         /// They are not among the `holders`.
         let nonVoters: [String]
+        /// The former holders that have confirmed the wipe of their replicas.
+        let wiped: [String]
 
         package init(
-            id: UInt64, placement: String, holders: [String], survive: FailureDomain? = nil, nonVoters: [String] = []
+            id: UInt64, placement: String, holders: [String], survive: FailureDomain? = nil, nonVoters: [String] = [],
+            wiped: [String] = []
         ) {
             self.id = id
             self.placement = placement
             self.holders = holders
             self.survive = survive
             self.nonVoters = nonVoters
+            self.wiped = wiped
         }
     }
 
@@ -117,7 +121,9 @@ package struct GroupHealth {
         let ofLeader = running.first { $0.node == newest?.leader && !$0.replica.voters.isEmpty }?.replica ?? newest
         self.group = group
         self.running = running
-        voters = ofLeader?.voters ?? group.holders
+        // A replica that has missed a move still names voters that have left.
+        let hasMissedMove = ofLeader.map { $0.leader.isEmpty && $0.voters.contains(where: group.wiped.contains) }
+        voters = (hasMissedMove == true ? nil : ofLeader?.voters) ?? group.holders
         survivors = counted.filter { $0.replica.applied > 0 && ($0.replica.stopped == nil || $0.replica.isFenced) }
             .map(\.node)
         fencedCopies = views(at: nodes.filter(\.facts.standing.mayReturnWithStores)).filter { $0.replica.applied > 0 }
