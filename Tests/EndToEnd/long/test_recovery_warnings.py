@@ -2,7 +2,7 @@
 
 import json
 
-from disasters import CENTRAL, WEST, await_voters, insist, launch, lose
+from disasters import CENTRAL, NORTH, WEST, at, await_voters, create_key, insist, launch, lose
 from restore_site import RestoreSite
 
 from local_federation import ROOT
@@ -70,3 +70,24 @@ def test_a_backup_from_before_a_recovery_is_not_called_merely_behind(federation)
 
     assert "keep it" not in compare_after_a_loss()
     assert "is behind the survivor. It may be from a history" in compare_after_a_loss()
+
+
+def test_a_backup_of_an_earlier_setup_does_not_replace_newer_keys(federation):
+    site = RestoreSite(federation)
+    # The later term puts this history ahead of the next federation's.
+    for node in [CENTRAL, WEST] * 5:
+        site.insist(f"leadership transfer eu --to {node}")
+    site.create("orders")
+    site.back_up()
+    site.lose_everything()
+    sealed = create_key(federation, "eu/acme/new")
+    insist(federation, "decrypt", *at(federation, NORTH), stdin=sealed)
+    federation.kill(WEST, CENTRAL)
+    site.insist("placement recover --directory --yes")
+    site.insist("placement recover eu --hold --yes")
+
+    refused = site.claviger(f"{site.release(NORTH)} --replace --yes", check=False)
+
+    assert "a version of eu/acme/new that was made after" in refused.stderr
+    site.insist("placement open eu")
+    assert insist(federation, "decrypt", stdin=sealed).stdout == b"eu/acme/new"

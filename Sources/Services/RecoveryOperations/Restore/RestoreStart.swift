@@ -98,6 +98,7 @@ struct RestoreStart: Sendable {
             } catch {
                 throw KMSError(error)
             }
+            if record.restoration?.origin.backup.isEmpty == true { try checkNoKeyIsLater(than: origin, in: view) }
             return .replace
         }
         if let restoration = record.restoration, stage == .redoing, restoration.origin.backup == origin.backup,
@@ -110,6 +111,21 @@ struct RestoreStart: Sendable {
             stage == .loading ? Refusal(.anotherRestoreUnfinished, .name(record.restoring)) : record.refusal(in: stage)
         let canReplace = view.featureLevel >= FeatureLevel.safeRestores
         throw KMSError(reason: .restoreUnfinished(refusal, canReplace: canReplace), refusal.message)
+    }
+
+    /// Positions say nothing about a backup of another setup, which can seem ahead and lack the survivor's keys.
+    private static func checkNoKeyIsLater(than backup: Restoration.Origin, in view: KeyView) throws(KMSError) {
+        var after: KeyName?
+        while case let page = view.keys(after: after, limit: 1000).map(\.key), !page.isEmpty {
+            if let key = page.first(where: { $0.versions.contains { $0.createdAt > backup.time } }) {
+                throw KMSError(
+                    reason: .placementNotEmpty,
+                    "the survivor has a version of \(key.name) that was made after backup \(backup.backup), and would "
+                        + "lose it: the backup seems to be from another setup of the federation. Use a later backup, "
+                        + "or open the placement as it is")
+            }
+            after = page.last?.name
+        }
     }
 
     /// Whoever finishes another operator's restore must not open it sooner than that one meant to.
