@@ -88,8 +88,9 @@ struct NodeCommand: ParsableCommand {
             while await fence(client) != nil {
                 guard .now < end else {
                     throw CommandFailure(
-                        "node \(node.name) is still fenced after 30 s: keep its disk, check that it reaches its "
-                            + "peers, and repeat this command with the --endpoint of a node that has met that disk")
+                        "node \(node.name) is still fenced after 30 s: keep its disk, and check that it reaches its "
+                            + "peers. If it has run on another disk since, run `claviger node rejoin \(node.name)`, "
+                            + "and then this command again")
                 }
                 try await Task.sleep(for: .milliseconds(200))
             }
