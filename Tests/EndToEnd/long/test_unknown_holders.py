@@ -12,6 +12,7 @@ from disasters import (
     await_voters,
     insist,
     launch,
+    log_of,
     lose,
     start_with_learners,
 )
@@ -69,3 +70,22 @@ def test_a_voter_that_missed_a_move_has_the_new_holders_fenced(six, former_holde
     await_voters(six, "us")
     for node in successors:
         await_refusal(six, "disabled", "decrypt", *at(six, node), stdin=sealed)
+
+
+def test_a_former_holder_with_the_only_replica_recovers_the_placement_and_leaves(six):
+    sealed = insist(six, "encrypt", KEY, *at(six, NORTH), stdin=b"order").stdout
+    six.kill(NORTH)
+    text = (six.folder / "topology.yaml").read_text(encoding="utf-8")
+    moved = text.replace(BEFORE, "servePlaintextAt: [US], regions: [us]")
+    (six.folder / "moved.yaml").write_text(moved, encoding="utf-8")
+    six.claviger("topology", "apply", "moved.yaml", "--yes", "--wait", "5", check=False)
+    wait_for("the others have wiped", lambda: all("epoch keys wiped" in log_of(six, node) for node in (WEST, CENTRAL)))
+    lose(six, *LEARNERS)
+    launch(six, NORTH)
+
+    insist(six, "placement", "recover", "us", "--yes")
+
+    launch(six, *LEARNERS)
+    wait_for("the survivor has wiped", lambda: "epoch keys wiped" in log_of(six, NORTH))
+    for node in LEARNERS:
+        assert insist(six, "decrypt", *at(six, node), stdin=sealed).stdout == b"order"

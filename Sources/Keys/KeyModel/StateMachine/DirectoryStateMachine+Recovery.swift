@@ -51,8 +51,16 @@ extension DirectoryStateMachine {
         else { throw Refusal(.malformedClaim) }
         guard claim.group != GroupClaim.directory else { return try claimDirectory(claim, record: record, in: &table) }
         guard var group = table.group(claim.group) else { throw Refusal(.noSuchGroup, .number(claim.group)) }
-        // A non-voter that is leaving is in neither list, and may still have the most advanced log.
-        let isLeaving = group.departure(of: ReplicaID(claim.replica).node)?.state == .leaving
+        // A former holder that has not wiped its replica may have the only one. It leaves again once the others work.
+        let node = ReplicaID(claim.replica).node
+        if let place = group.departures.firstIndex(where: { $0.node == node && $0.state == .released }),
+            !group.replicas.isEmpty
+        {
+            group.departures[place].state = .leaving
+            if group.isSettled { group.previous = group.replicas }
+        }
+        // A holder that is leaving can be in neither list, and may still have the most advanced log.
+        let isLeaving = group.departure(of: node)?.state == .leaving
         let isHolder = isLeaving || (group.holders + group.previous).contains(claim.replica)
         guard isInService(claim.replica, in: &table), isHolder else {
             throw Refusal(.claimantFenced, .placement(group.placement))

@@ -56,6 +56,9 @@ struct SurvivorSurvey {
             } else if possibleVoters.contains(replica) {
                 let isConnected = cluster.network.isConnected(to: present)
                 guard present != replica || !isConnected else {
+                    // A node that is leaving makes no replica on a new disk.
+                    guard members.allVoters.contains(replica) || row?.holderNodes.contains(replica.node) == true
+                    else { continue }
                     throw KMSError(
                         reason: .nodeStillRunning,
                         "node \(node) is running, but its replica does not answer: stop the node first")

@@ -88,6 +88,20 @@ struct NonVoterDirectoryTests {
         #expect(group?.nonVoters == [KeyFixture.replica(4), KeyFixture.replica(5, incarnation: 2)])
     }
 
+    @Test("A former holder may claim its group until it has wiped", arguments: [true, false])
+    mutating func claimAfterRelease(hasWiped: Bool) {
+        begin(with: [4])
+        apply(Self.assignment([1, 2, 3], []))
+        apply(.settleGroup(id: 2, version: 3))
+        if hasWiped { apply(.confirmWipe(group: 2, node: 4, version: 3)) }
+        let claim = GroupClaim(group: 2, replica: KeyFixture.replica(4), lastTerm: 3, highestTerm: 3)
+        let refusal = apply(.claimGroup(claim))
+        let group = table.group(2)
+        #expect(refusal == (hasWiped ? .claimantFenced : nil))
+        #expect(group?.departure(of: 4)?.state == (hasWiped ? .wiped : .leaving))
+        #expect(group?.isSettled == hasWiped)
+    }
+
     @Test("The removal of a placement waits for the wipes of its non-voters") mutating func removal() {
         begin(with: [4])
         apply(.removePlacement(KeyFixture.eu, group: 2))
