@@ -54,19 +54,14 @@ struct SurvivorSurvey {
                     "node \(node) is coming back with its stores, which may be ahead: wait for it, or discard "
                         + "those stores with `claviger node rejoin \(node)`")
             } else if possibleVoters.contains(replica) {
-                let isConnected = cluster.network.isConnected(to: present)
-                guard present != replica || !isConnected else {
-                    // A node that is leaving makes no replica on a new disk.
-                    guard members.allVoters.contains(replica) || row?.holderNodes.contains(replica.node) == true
-                    else { continue }
+                if present != replica || !cluster.network.isConnected(to: replica) {
+                    giveUp(replica, of: node, succeededBy: row != nil && entry?.hasJoined == true ? present : nil, core)
+                } else if members.allVoters.contains(replica) || row?.holderNodes.contains(replica.node) == true {
+                    // Only a node that is leaving may run without a replica.
                     throw KMSError(
                         reason: .nodeStillRunning,
                         "node \(node) is running, but its replica does not answer: stop the node first")
                 }
-                // The log may end before the node's disk was replaced, and the new disk may vote by now.
-                let isSuccessorLost = row != nil && entry?.hasJoined == true && !isConnected
-                lost.removeAll { $0.replica.sharesNode(with: replica) }
-                lost.append((node, isSuccessorLost ? present : replica))
             } else if log == nil, present == replica, members.learners.contains(replica) {
                 silentLearners.append(node)
             }
@@ -82,6 +77,15 @@ struct SurvivorSurvey {
         let last = (row?.nonVoterNodes ?? []).compactMap { state.node($0)?.name }
         let rank = { (node: String) in last.contains(node) ? 0 : 1 }
         survivors.sort { ($0.log.position, rank($0.node), $1.node) > ($1.log.position, rank($1.node), $0.node) }
+    }
+
+    /// The log may end before the node's disk was replaced. The new disk may vote by now, so a silent one is lost too.
+    private mutating func giveUp(
+        _ replica: ReplicaID, of node: String, succeededBy successor: ReplicaID?, _ core: NodeCore
+    ) {
+        let silent = successor.flatMap { core.cluster.network.isConnected(to: $0) ? nil : $0 }
+        lost.removeAll { $0.replica.sharesNode(with: replica) }
+        lost.append((node, silent ?? replica))
     }
 
     /// A node that was fenced may be back as its next incarnation, with the replica that it had.
