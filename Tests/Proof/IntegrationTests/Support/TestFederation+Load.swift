@@ -12,10 +12,11 @@ extension TestFederation {
     func underLoad(_ client: FailoverClient, writes: Bool = false, _ body: () async throws -> Void) async throws {
         let scenario = Scenario(
             name: "test", title: "Something happens under load", topology: federation.topologyPath,
-            loads: writes ? [Load(.writes, placement: "eu", rate: 20)] : [], length: .zero)
+            loads: writes ? [Load(.writes, placement: "eu", rate: cases(20, quick: 5))] : [], length: .zero)
         let last = Mutex<(plaintext: [UInt8], ciphertext: [UInt8])?>(nil)
-        // So many that those whose calls hang do not keep the others from asking.
-        let crypto = Callers("crypto", count: 100, perSecond: 1) { number in
+        // So many that those whose calls hang do not keep the others from asking. An unoptimized client cannot retry a
+        // hundred calls at once within the time of an attempt, and then none of them ever succeeds.
+        let crypto = Callers("crypto", count: cases(100, quick: 15), perSecond: 1) { number in
             if number % 2 == 1, let known = last.withLock({ $0 }) {
                 let answer = try await client.decrypt(ciphertext: known.ciphertext, timeout: .seconds(10))
                 guard Array(answer.plaintext) == known.plaintext else { throw TestFailure("another plaintext") }
