@@ -72,7 +72,7 @@ def test_a_backup_from_before_a_recovery_is_not_called_merely_behind(federation)
     assert "is behind the survivor. It may be from a history" in compare_after_a_loss()
 
 
-def test_a_backup_of_an_earlier_setup_does_not_replace_newer_keys(federation):
+def set_up_anew_behind_a_backup(federation):
     site = RestoreSite(federation)
     # The later term puts this history ahead of the next federation's.
     for node in [CENTRAL, WEST] * 5:
@@ -80,14 +80,36 @@ def test_a_backup_of_an_earlier_setup_does_not_replace_newer_keys(federation):
     site.create("orders")
     site.back_up()
     site.lose_everything()
-    sealed = create_key(federation, "eu/acme/new")
-    insist(federation, "decrypt", *at(federation, NORTH), stdin=sealed)
-    federation.kill(WEST, CENTRAL)
+    return site
+
+
+def try_to_replace_the_survivor(site):
+    """Returns the refusal, after the placement has been opened as it is."""
+    site.federation.kill(WEST, CENTRAL)
     site.insist("placement recover --directory --yes")
     site.insist("placement recover eu --hold --yes")
-
-    refused = site.claviger(f"{site.release(NORTH)} --replace --yes", check=False)
-
-    assert "a version of eu/acme/new that was made after" in refused.stderr
+    refusal = site.refusal(f"{site.release(NORTH)} --replace --yes")
     site.insist("placement open eu")
+    return refusal
+
+
+def test_a_backup_of_an_earlier_setup_does_not_replace_newer_keys(federation):
+    site = set_up_anew_behind_a_backup(federation)
+    sealed = create_key(federation, "eu/acme/new")
+    insist(federation, "decrypt", *at(federation, NORTH), stdin=sealed)
+
+    assert "a version of eu/acme/new that was made after" in try_to_replace_the_survivor(site)
     assert insist(federation, "decrypt", stdin=sealed).stdout == b"eu/acme/new"
+
+
+def test_a_backup_of_an_earlier_setup_does_not_replace_newer_secrets(federation):
+    site = set_up_anew_behind_a_backup(federation)
+    federation.allow(placement="eu", tenant="acme", actions=["secrets"])
+    site.insist("secret put eu/acme/secret/payroll password=newer")
+    insist(federation, "secret", "get", "eu/acme/secret/payroll", *at(federation, NORTH))
+
+    refusal = try_to_replace_the_survivor(site)
+
+    assert "a version of a secret of tenant acme that was made after" in refusal
+    assert "payroll" not in refusal
+    assert "newer" in site.insist("secret get eu/acme/secret/payroll --field password").text

@@ -18,6 +18,8 @@ struct RestoreStart: Sendable {
     private static let quietTime = Duration.milliseconds(1500)
     /// More entries than one chunk makes. A node may finish its chunk after the command has died.
     private static let entriesOfLiveRestore: UInt64 = 32
+    /// The view is locked while a page is read.
+    private static let pageSize = 1000
 
     let step: Step
     private let origin: Restoration.Origin
@@ -98,7 +100,7 @@ struct RestoreStart: Sendable {
             } catch {
                 throw KMSError(error)
             }
-            if record.restoration?.origin.backup.isEmpty == true { try checkNoKeyIsLater(than: origin, in: view) }
+            if record.restoration?.origin.isRecovery == true { try checkNothingIsLater(than: origin, in: view) }
             return .replace
         }
         if let restoration = record.restoration, stage == .redoing, restoration.origin.backup == origin.backup,
@@ -113,19 +115,37 @@ struct RestoreStart: Sendable {
         throw KMSError(reason: .restoreUnfinished(refusal, canReplace: canReplace), refusal.message)
     }
 
-    /// Positions say nothing about a backup of another setup, which can seem ahead and lack the survivor's keys.
-    private static func checkNoKeyIsLater(than backup: Restoration.Origin, in view: KeyView) throws(KMSError) {
+    /// Positions say nothing about a backup of another setup, which can seem ahead and lack the survivor's data.
+    private static func checkNothingIsLater(than backup: Restoration.Origin, in view: KeyView) throws(KMSError) {
+        guard
+            let later = firstKey(withVersionAfter: backup.time, in: view)
+                ?? firstSecret(withVersionAfter: backup.time, in: view)
+        else { return }
+        throw KMSError(
+            reason: .placementNotEmpty,
+            "the survivor has a version of \(later) that was made after backup \(backup.backup), and would lose it: "
+                + "the backup seems to be from another setup of the federation. Use a later backup, or open the "
+                + "placement as it is")
+    }
+
+    private static func firstKey(withVersionAfter time: Int64, in view: KeyView) -> String? {
         var after: KeyName?
-        while case let page = view.keys(after: after, limit: 1000).map(\.key), !page.isEmpty {
-            if let key = page.first(where: { $0.versions.contains { $0.createdAt > backup.time } }) {
-                throw KMSError(
-                    reason: .placementNotEmpty,
-                    "the survivor has a version of \(key.name) that was made after backup \(backup.backup), and would "
-                        + "lose it: the backup seems to be from another setup of the federation. Use a later backup, "
-                        + "or open the placement as it is")
-            }
+        while case let page = view.keys(after: after, limit: pageSize).map(\.key), !page.isEmpty {
+            if let key = page.first(where: { $0.versions.contains { $0.createdAt > time } }) { return "\(key.name)" }
             after = page.last?.name
         }
+        return nil
+    }
+
+    /// A path can be confidential, and the caller may have no right to list it, so only the tenant is named.
+    private static func firstSecret(withVersionAfter time: Int64, in view: KeyView) -> String? {
+        var after: ResourceID?
+        while case let page = view.resources(.all(.secret), after: after, limit: pageSize), !page.isEmpty {
+            let later = page.first { Secret(body: $0.body)?.versions.contains { $0.writtenAt > time } == true }
+            if let tenant = later?.id.tenant { return "a secret of tenant \(tenant)" }
+            after = page.last?.id
+        }
+        return nil
     }
 
     /// Whoever finishes another operator's restore must not open it sooner than that one meant to.
