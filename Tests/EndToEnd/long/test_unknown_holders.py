@@ -1,5 +1,7 @@
 """A placement is recovered from a log that does not know some of its holders."""
 
+import json
+
 import pytest
 from disasters import (
     CENTRAL,
@@ -10,6 +12,7 @@ from disasters import (
     await_fence,
     await_refusal,
     await_voters,
+    data_of,
     insist,
     launch,
     log_of,
@@ -22,6 +25,7 @@ from local_federation import wait_for
 KEY = "us/acme/orders"
 BEFORE = "servePlaintextAt: [EU], regions: [eu-west, eu-central, eu-north]"
 AFTER = "regions: [eu-north, us]"
+IN_THE_US = "servePlaintextAt: [US], regions: [us]"
 PLACEMENT = f"  us: {{jurisdictions: [EU, US], survive: node, {BEFORE}}}\n"
 
 
@@ -33,14 +37,23 @@ def six(start_federation, tmp_path):
     return federation
 
 
+def move(six, rule, *options, check=True):
+    text = (six.folder / "topology.yaml").read_text(encoding="utf-8")
+    (six.folder / "moved.yaml").write_text(text.replace(BEFORE, rule), encoding="utf-8")
+    arguments = ["topology", "apply", "moved.yaml", "--yes", *options]
+    return insist(six, *arguments) if check else six.claviger(*arguments, check=False)
+
+
+def members(six, *options):
+    groups = json.loads(insist(six, "cluster", "status", "--output", "json", *options).stdout)["groups"]
+    return [replica["node"] for row in groups if row["name"] == "us" for replica in row["replicas"]]
+
+
 def move_without_north(six):
     """Replaces the two other holders while eu-north is away. Returns their successors, which are down by then."""
     six.kill(NORTH)
-    text = (six.folder / "topology.yaml").read_text(encoding="utf-8")
-    (six.folder / "moved.yaml").write_text(text.replace(BEFORE, AFTER), encoding="utf-8")
-    insist(six, "topology", "apply", "moved.yaml", "--yes")
-    group = next(row for row in six.json("cluster", "status")["groups"] if row["name"] == "us")
-    successors = [replica["node"] for replica in group["replicas"] if replica["node"] in LEARNERS]
+    move(six, AFTER)
+    successors = [node for node in members(six) if node in LEARNERS]
     assert len(successors) == 2
     six.kill(*successors)
     return successors
@@ -75,13 +88,34 @@ def test_a_voter_that_missed_a_move_has_the_new_holders_fenced(six, former_holde
 def test_a_former_holder_with_the_only_replica_recovers_the_placement_and_leaves(six):
     sealed = insist(six, "encrypt", KEY, *at(six, NORTH), stdin=b"order").stdout
     six.kill(NORTH)
-    text = (six.folder / "topology.yaml").read_text(encoding="utf-8")
-    moved = text.replace(BEFORE, "servePlaintextAt: [US], regions: [us]")
-    (six.folder / "moved.yaml").write_text(moved, encoding="utf-8")
-    six.claviger("topology", "apply", "moved.yaml", "--yes", "--wait", "5", check=False)
+    move(six, IN_THE_US, "--wait", "5", check=False)
     wait_for("the others have wiped", lambda: all("epoch keys wiped" in log_of(six, node) for node in (WEST, CENTRAL)))
     lose(six, *LEARNERS)
     launch(six, NORTH)
+
+    insist(six, "placement", "recover", "us", "--yes")
+
+    launch(six, *LEARNERS)
+    wait_for("the survivor has wiped", lambda: "epoch keys wiped" in log_of(six, NORTH))
+    for node in LEARNERS:
+        assert insist(six, "decrypt", *at(six, node), stdin=sealed).stdout == b"order"
+
+
+def test_a_former_holder_whose_log_ends_after_its_removal_recovers_the_placement(six):
+    sealed = insist(six, "encrypt", KEY, *at(six, NORTH), stdin=b"order").stdout
+    move(six, AFTER)
+    holders = [node for node in members(six) if node in LEARNERS]
+    (newcomer,) = set(LEARNERS) - set(holders)
+    # The next move waits for the newcomer's epoch key until the directory can no longer release eu-north.
+    secrets = data_of(six, newcomer) / "secrets"
+    aside = secrets.rename(six.folder / "secrets")
+    move(six, IN_THE_US, "--wait", "5", check=False)
+    wait_for("the move has begun", lambda: newcomer in members(six))
+    six.kill(WEST, CENTRAL)
+    aside.rename(secrets)
+    wait_for("eu-north has left the members", lambda: sorted(members(six, *at(six, holders[0]))) == sorted(LEARNERS))
+    lose(six, *LEARNERS)
+    six.start(WEST, CENTRAL)
 
     insist(six, "placement", "recover", "us", "--yes")
 

@@ -125,8 +125,8 @@ extension ShardCore {
             wake(group)
             pump()
             if let stopped = group.stopped { throw stopped }
-            // A learner remembers its leader however long that is silent.
-            guard group.core.leader == .none || group.core.membership.learners.contains(configuration.replica) else {
+            // A replica without a vote remembers its leader however long that is silent.
+            guard group.core.leader == .none || !group.core.membership.allVoters.contains(configuration.replica) else {
                 throw .refused(
                     "group \(group.id.rawValue) has a leader by now, perhaps through another operator's recovery or "
                         + "restore: run `claviger doctor` to see what remains to be done")

@@ -25,17 +25,17 @@ struct SurvivorSurvey {
         let cluster = core.cluster
         let state = core.directory.state
         let isKept = cluster.publishedStatus(of: group)?.isFenced == true
+        let row = state.group(group.rawValue)
         guard let status = await cluster.statuses().first(where: { $0.group == group }),
-            isKept || status.stopped == nil && status.membership.contains(cluster.replica)
+            isKept || Self.canGoOn(status, as: cluster.replica, in: row)
         else { throw KMSError(.stale, "node \(core.node) has no data of \(name)") }
         let members = status.membership
-        let row = state.group(group.rawValue)
         let possibleVoters = state.possibleVoters(of: group.rawValue, knownAs: members) {
             $0.hasJoined || cluster.isReturningWithStores($0)
         }
         isAtNonVoter = Self.nonVoters(of: row, at: core).contains(cluster.replica.node)
         var working: [ReplicaID] = []
-        let replicas = Set(members.replicas + possibleVoters).sorted()
+        let replicas = Set(members.replicas + possibleVoters + [cluster.replica]).sorted()
         let incarnations = replicas.map { Self.presentIncarnation(of: $0, in: state, own: cluster.replica) }
         let logs = await LogReport.ask(each: incarnations, about: group, from: core)
         for (replica, present) in zip(replicas, incarnations) {
@@ -77,6 +77,12 @@ struct SurvivorSurvey {
         let last = (row?.nonVoterNodes ?? []).compactMap { state.node($0)?.name }
         let rank = { (node: String) in last.contains(node) ? 0 : 1 }
         survivors.sort { ($0.log.position, rank($0.node), $1.node) > ($1.log.position, rank($1.node), $0.node) }
+    }
+
+    /// In a move, the log of a holder can end after its removal from the members, or before its addition.
+    private static func canGoOn(_ status: GroupStatus, as own: ReplicaID, in row: DirectoryGroup?) -> Bool {
+        guard status.stopped == nil else { return false }
+        return status.membership.contains(own) || !status.membership.voters.isEmpty && row?.involves(own.node) == true
     }
 
     /// The log may end before the node's disk was replaced. The new disk may vote by now, so a silent one is lost too.
