@@ -68,11 +68,22 @@ extension DirectoryStateMachine {
         if let rival = rival(of: claim, in: group, table: &table) {
             throw Refusal(.groupClaimed, .placement(group.placement), .name(rival.name))
         }
-        let term = max(claim.highestTerm, group.founder?.term ?? 0, record.highestForgottenTerm) + Term.historyGap
+        let term = term(of: claim, after: group.founder, record: record)
         group.founder = DirectoryGroup.Founder(replica: claim.replica, term: term)
         table.put(group)
         fence(claim.lost, in: &table)
         return .group(table.group(claim.group) ?? group)
+    }
+
+    /// Two operators can recover at one survivor, which follows only the first claim. A higher term for the second
+    /// would make the new history seem abandoned. An empty log cannot show whether it was of that history before.
+    private static func term(of claim: GroupClaim, after founder: DirectoryGroup.Founder?, record: ClusterRecord)
+        -> UInt64
+    {
+        let least = max(claim.highestTerm, record.highestForgottenTerm) + Term.historyGap
+        guard let founder else { return least }
+        let isRepeated = founder.replica == claim.replica && claim.lastTerm != 0 && claim.lastTerm < founder.term
+        return max(least, isRepeated ? founder.term : founder.term + Term.historyGap)
     }
 
     /// The node that claimed the group before, unless it is gone or the claimant's log continues its history.

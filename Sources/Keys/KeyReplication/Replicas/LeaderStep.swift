@@ -15,14 +15,11 @@ package enum LeaderStep: Hashable, Sendable {
         guard status.isLeader, !group.replicas.isEmpty, let placement = state.placement(group.placement),
             view.placement?.assignment?.version ?? 0 <= group.version
         else { return nil }
-        // The leader of an abandoned history must neither recruit holders nor have them wiped. A claim may also
-        // have come to nothing, and then its founder is a member here, or is gone.
-        if let founder = group.founder, founder.term > status.term.rawValue,
-            !status.membership.contains(ReplicaID(founder.replica)), group.involves(ReplicaID(founder.replica).node),
-            state.node(replica: founder.replica) != nil
-        {
-            return nil
-        }
+        // The leader of an abandoned history must neither recruit holders nor have them wiped.
+        let history = LedHistory(
+            leader: status.leader, term: status.term, members: status.membership,
+            assignment: view.placement?.assignment?.version ?? 1)
+        guard !history.isAbandoned(by: group, in: state) else { return nil }
         if view.placement?.isClosed == true {
             self = .tellDirectory(.removePlacement(group.placement, group: group.id))
             return

@@ -51,6 +51,24 @@ struct GroupClaimTests {
         #expect(directory.apply(.claimGroup(Self.claim(by: 2, lastTerm: term))).refusal == nil)
     }
 
+    @Test("A second claim of the same survivor keeps nobody from recovering its history later")
+    mutating func repeatedClaim() throws {
+        _ = directory.apply(.claimGroup(Self.claim(by: 1, lastTerm: 4)))
+        let term = try #require(directory.table.group(2)?.founder).term
+        #expect(directory.apply(.claimGroup(Self.claim(by: 1, lastTerm: 4))).refusal == nil)
+        #expect(directory.apply(.claimGroup(Self.claim(by: 2, lastTerm: term + 1000))).refusal == nil)
+    }
+
+    @Test(
+        "A founder that claims again from its own history, or with an empty log, begins in a later term",
+        arguments: [true, false])
+    mutating func laterClaimOfFounder(isEmpty: Bool) throws {
+        _ = directory.apply(.claimGroup(Self.claim(by: 1)))
+        let term = try #require(directory.table.group(2)?.founder).term
+        _ = directory.apply(.claimGroup(Self.claim(by: 1, lastTerm: isEmpty ? 0 : term)))
+        #expect(directory.table.group(2)?.founder?.term == term + Term.historyGap)
+    }
+
     @Test("Two survivors cannot fence each other")
     mutating func mutualFence() {
         #expect(directory.apply(.claimGroup(Self.claim(by: 1, lastTerm: 4, lost: [2, 3]))).refusal == nil)
