@@ -61,14 +61,15 @@ extension SimulatedFederation {
     // MARK: Striking
 
     private func strike() {
+        if plan.faults.contains(.missedMoves), !advanceMissedMove() { return }
         let lost = chooseLostNodes()
-        guard isSurvivable(lost) else { return }
+        guard plan.faults.contains(.missedMoves) || isSurvivable(lost) else { return }
         record(.fault, nil, "DISASTER: \(lost.map { "n\($0)" }.joined(separator: " ")) are lost")
         disaster.stage = .struck
         for work in manager.work {
             let voters = work.group == SimulationPlan.directory ? target.voters : work.desired
             guard 2 * voters.count(where: lost.contains) > voters.count else { continue }
-            if work.holders.allSatisfy(lost.contains) {
+            if work.holders.allSatisfy(lost.contains), !plan.faults.contains(.missedMoves) {
                 disaster.toRestore.append(work.group)
                 checker.groups[work.group]?.wraps.isFollowed = false
             } else {
@@ -88,10 +89,12 @@ extension SimulatedFederation {
         }
         let returnsAt = now + milliseconds(100..<6000)
         for number in lost { lose(node(number), among: lost, returningAt: returnsAt) }
+        if plan.faults.contains(.missedMoves) { bringAbsentHolderBack() }
     }
 
     /// The first placement is the one whose keys are destroyed and turned over.
     private func chooseLostNodes() -> [Int] {
+        if plan.faults.contains(.missedMoves) { return chooseHoldersAfterMissedMove() }
         if plan.faults.contains(.missedRecoveries) { return chooseNodesThatMissRecovery() }
         if plan.hasLineages { return chooseMajority(of: target.voters) }
         let holders = plan.placements[random.draw(below: 2) * random.draw(below: plan.placements.count)].holders
@@ -108,7 +111,7 @@ extension SimulatedFederation {
     }
 
     /// Whether every survivor has the feature level of claims and the epoch keys in use, and every placement a backup.
-    private func isSurvivable(_ lost: [Int]) -> Bool {
+    func isSurvivable(_ lost: [Int]) -> Bool {
         if plan.hasLineages, nodes.contains(where: { $0.peerDisks.lineage == nil }) { return false }
         let survivors = nodes.filter { !lost.contains($0.number) }
         guard survivors.allSatisfy({ $0.directory.state.groups.count == plan.placements.count }) else { return false }

@@ -22,6 +22,7 @@ extension SimulatedFederation {
         guard node.condition == .running, !node.isFenced else { return }
         for survivor in trusted {
             if plan.hasLineages {
+                if fenceAbsenteeThatLags(survivor, by: node) { continue }
                 checkIsNotFenced(survivor, by: node)
                 checkIsFenced(node, by: survivor)
             }
@@ -73,14 +74,14 @@ extension SimulatedFederation {
         }
     }
 
-    /// I85: a disk that was given up fences no node in service that knows its own lineage.
+    /// I85: a disk that was given up fences no node in service that knows its own lineage and the last recovery.
     func checkIsNotFenced(_ node: SimulatedNode, by outdated: SimulatedNode) {
         let hello = node.hello
         guard hello.lineage != nil, let refusal = outdated.peerDisks.judge(hello).refusal else { return }
         checker.require(!refusal.isFence, "I85", "an old disk of \(outdated.name) tells \(node.name): \(refusal.text)")
     }
 
-    private func enterFence(_ node: SimulatedNode, because reason: String) {
+    func enterFence(_ node: SimulatedNode, because reason: String) {
         guard !node.isFenced, !node.replicas.isEmpty else { return }
         record(.local, node, reason)
         checker.require(node.isGivenUp, "I37", "\(node.name) is in service, and was told: \(reason)")

@@ -1,5 +1,7 @@
+import Cluster
 import KeyModel
 import Raft
+import Wire
 
 /// Two of a placement's three holders miss its recovery, and the directory then forgets that it has fenced them. They
 /// serve the earlier history until operators continue the later one, which the third holder has kept.
@@ -28,6 +30,21 @@ extension SimulatedFederation {
             takeBack(node)
             restart(node)
         }
+    }
+
+    /// An absentee that has heard of neither recovery cannot know that the first one was given up, and obeys its fence.
+    /// Operators then treat the node as lost. Returns whether that has happened.
+    func fenceAbsenteeThatLags(_ node: SimulatedNode, by outdated: SimulatedNode) -> Bool {
+        guard let recovery = disaster.fencedRecovery, recovery.absentees.contains(where: { $0 === node }),
+            node.hello.lineage?.recovery == 0, let refusal = outdated.peerDisks.judge(node.hello).refusal,
+            refusal.isFence
+        else { return false }
+        events.note(.absenteeFenced)
+        recovery.absentees.removeAll { $0 === node }
+        node.isGivenUp = true
+        enterFence(node, because: refusal.text)
+        lose(node, among: [], returningAt: now + milliseconds(100..<6000))
+        return true
     }
 
     /// Operators choose the later history, so they stop the holders of the earlier one. Somebody starts those again.

@@ -18,6 +18,8 @@ extension SimulatedFederation {
             if job.group != SimulationPlan.directory { advanceRestore(job, at: node) }
         } else if disaster.fencedRecovery?.stage == .recovered, job.group != SimulationPlan.directory {
             recoverFromKeptReplicas(job)
+        } else if plan.faults.contains(.missedMoves) {
+            recoverAfterMissedMove(job)
         } else if disaster.toRestore.contains(job.group) {
             found(job, at: node)
         } else {
@@ -54,19 +56,26 @@ extension SimulatedFederation {
 
     // MARK: Recovering
 
-    /// The most advanced survivor goes on. Operators wait until every survivor answers.
+    /// The most advanced survivor. Nil until every survivor answers it, and it has long been without a quorum.
+    func chooseFounder(of group: GroupID, among survivors: [SimulatedNode]) -> SimulatedNode? {
+        guard let node = survivors.max(by: { $0.lastPosition(of: group) < $1.lastPosition(of: group) }),
+            survivors.allSatisfy({ answers($0, node) && $0.published(of: group)?.isLeader == false }),
+            let published = node.published(of: group)
+        else { return nil }
+        let quietSince = max(published.freshAt, node.clock.local(node.startedAt))
+        return node.clock.local(now) >= quietSince + Self.patienceOfRecovery ? node : nil
+    }
+
     private func recover(_ job: Disaster.Job) {
         let group = job.group
         let survivors = manager.holders(group).map { node($0) }.filter { !$0.isGivenUp }
-        guard let node = survivors.max(by: { $0.lastPosition(of: group) < $1.lastPosition(of: group) }),
-            survivors.allSatisfy({ answers($0, node) && $0.published(of: group)?.isLeader == false }),
-            let published = node.published(of: group), let members = node.core?.status(of: group)?.membership
+        guard let node = chooseFounder(of: group, among: survivors),
+            let members = node.core?.status(of: group)?.membership
         else { return }
-        let quietSince = max(published.freshAt, node.clock.local(node.startedAt))
         let nonVoters = manager.work[manager.place(of: group)].nonVoters.map { self.node($0).replica }
         let lost = (members.allVoters + nonVoters).filter { holder in !survivors.contains { $0.replica == holder } }
         guard !nonVoters.contains(node.replica) || hasKeysForRecovery(of: group, at: node) else { return }
-        guard node.clock.local(now) >= quietSince + Self.patienceOfRecovery, !lost.isEmpty else { return }
+        guard !lost.isEmpty else { return }
         recover(job, from: node, among: survivors, lost: lost)
     }
 

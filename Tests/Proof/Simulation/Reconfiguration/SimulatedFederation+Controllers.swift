@@ -100,6 +100,8 @@ extension SimulatedFederation {
     /// The replica, the epoch key and the confirmation are a step each, so that crashes come between them.
     private func wipe(_ group: GroupID, at node: SimulatedNode, _ departure: Departure) {
         if node.place(of: group) != nil {
+            // Other runs lose no group in a move. They keep their course, because tests pin some of their seeds.
+            guard !plan.faults.contains(.missedMoves) || isDispensable(group, at: node) else { return }
             checkWipe(of: group, at: node)
             record(.management, node, about: group, "wipes its replica")
             removeReplica(of: group, at: node)

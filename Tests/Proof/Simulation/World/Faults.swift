@@ -77,8 +77,12 @@ package struct Faults: OptionSet, Hashable, Sendable {
     package static let missedRecoveries = Faults(rawValue: 1 << 41)
     /// What gives the directory several lineages. No seed draws these, because they switch most other faults off.
     package static let lineages: Faults = [.fencedRecoveries, .earlierDisks, .missedRecoveries]
-    /// The faults that stay on beside `lineages`.
-    package static let withLineages: Faults = [
+    /// A holder is away while its placement moves, and the other holders are then lost.
+    package static let missedMoves = Faults(rawValue: 1 << 43)
+    /// The faults that decide where the one placement of their run is. No seed draws them.
+    package static let scripted: Faults = [.lineages, .missedMoves]
+    /// The faults that stay on beside `scripted`.
+    package static let withScripted: Faults = [
         .loss, .duplication, .reordering, .oneWayCuts, .partitions, .pauses, .crashes, .writeCrashes, .powerLoss,
         .clockRates, .shortLogs, .partners,
     ]
@@ -142,7 +146,7 @@ package struct Faults: OptionSet, Hashable, Sendable {
         (.nonVoters, "non-voters"), (.caches, "caches"),
         (.backgroundWork, "background-work"), (.floods, "floods"),
         (.fencedRecoveries, "fenced-recoveries"), (.earlierDisks, "earlier-disks"),
-        (.missedRecoveries, "missed-recoveries"),
+        (.missedRecoveries, "missed-recoveries"), (.missedMoves, "missed-moves"),
     ]
 
     var elements: [Faults] { Self.names.map(\.fault).filter(contains) }

@@ -94,7 +94,7 @@ package struct SimulationPlan: Hashable, Sendable {
         let share = 1 + random.draw(below: 8)
         let drawnLater: Faults = [
             .clouds, .reconfigurations, .lifecycle, .disasters, .auditRecords, .approvals, .resources,
-            .clusterRecords, .objects, .partners, .leases, .schedules, .largeGroups, .nonVoters, .caches, .lineages,
+            .clusterRecords, .objects, .partners, .leases, .schedules, .largeGroups, .nonVoters, .caches, .scripted,
         ]
         for (fault, _) in Faults.names where fault.isDisjoint(with: drawnLater) && random.draw(below: 8) < share {
             drawn.insert(fault)
@@ -166,6 +166,7 @@ package struct SimulationPlan: Hashable, Sendable {
     /// of three replicas at least.
     var completed: SimulationPlan {
         if !faults.isDisjoint(with: .lineages) { return completedForLineages }
+        if faults.contains(.missedMoves) { return completedForMissedMoves }
         guard isReconfigured, var unused = placements.first else { return self }
         var plan = self
         if hasDisaster {
@@ -210,11 +211,30 @@ package struct SimulationPlan: Hashable, Sendable {
             plan.placements = [placement]
             plan.clients = min(clients, 2)
         }
-        plan.faults.formIntersection([.lineages, .withLineages])
+        plan.faults.formIntersection([.lineages, .withScripted])
         plan.faults.formUnion([.recoveries, .returningDisks])
         plan.pace = max(pace, 500_000_000)
         // Two recoveries, one after the other, are to fall into the trouble.
         plan.trouble += 20_000_000_000
+        return plan
+    }
+
+    private var completedForMissedMoves: SimulationPlan {
+        var plan = self
+        // The directory must keep a majority of its five voters when three holders are lost.
+        plan.nodes = 7
+        let jurisdictions = Set(regions.map(\.jurisdiction)).sorted()
+        plan.placements = [
+            PlacementPlan(
+                group: GroupID(2), name: placements.first?.name ?? "p1", jurisdictions: jurisdictions,
+                holders: [5, 6, 7])
+        ]
+        plan.clients = min(clients, 2)
+        plan.faults.formIntersection([.missedMoves, .withScripted, .rivalOperators])
+        plan.faults.formUnion([.recoveries, .returningDisks])
+        plan.pace = max(pace, 500_000_000)
+        // The move and the recovery are to fall into the trouble.
+        plan.trouble += 10_000_000_000
         return plan
     }
 

@@ -148,7 +148,8 @@ package enum RareEvent: Int, Hashable, Sendable, CaseIterable {
     case refusalStoredAsSentence, refusalStoredAsCode
     case placementRecovered, directoryRecovered, groupFounded, crashInHistoryStart, claimRefused
     case diskReturned, nodeFenced, fenceRemembered, abandonedWriteAcknowledged, lostNodeReplaced
-    case recoveredFromUnaware, forgottenRecoveryFenced, laterHistoryKept, earlierHistoryStopped
+    case recoveredFromUnaware, forgottenRecoveryFenced, laterHistoryKept, earlierHistoryStopped, absenteeFenced
+    case recoveredFromFormerHolder, recoveredFromRemovedMember, unknownHolderFenced
     case recoveredFromFenced, crashUnderFence, promotedLearnerFenced, incarnationReused
     case placementRecoveredFromFenced, recoveredFromKeptStores, keptReplicaRemoved, incarnationPassed, moveAdopted
     case earlierDiskTurnedAway, earlierDiskFenced, earlierDiskMetEmptyDisk

@@ -31,6 +31,13 @@ struct LineageTests {
         #expect(events.filter(totals.events.missing.contains) == [])
     }
 
+    @Test("A holder that has heard of neither recovery obeys the fence of the abandoned one, and rejoins")
+    func laggingAbsentee() {
+        let result = SeedRun.result(of: 16, faults: [.partitions, .crashes, .missedRecoveries])
+        #expect(result.violation == nil, "\(result.failure(commit: nil).joined(separator: "\n"))")
+        #expect(result.events[.absenteeFenced] > 0)
+    }
+
     /// In these seeds the fenced node has led the placement, a move is forgotten, and a partner's row is lost.
     @Test(arguments: cases([302, 359, 504] as [UInt64], quick: [302]))
     func `partners come to rest after a second recovery`(seed: UInt64) {

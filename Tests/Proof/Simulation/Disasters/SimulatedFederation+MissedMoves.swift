@@ -1,0 +1,67 @@
+import Cluster
+import KeyModel
+import KeyReplication
+import Raft
+
+/// A holder is away while its placement moves, and the others are lost once the new voters are in. Operators
+/// recover from the most advanced replica that is left, whether or not its node is still a holder.
+extension SimulatedFederation {
+    /// The absent holder stays or leaves. At most two voters of the directory are among the others.
+    private static let movesOfFirstHolders = [[3, 4, 7], [3, 4, 6], [3, 6, 7]]
+
+    /// The holder that is away. It has no vote in the directory.
+    private var absentHolder: SimulatedNode { node(plan.nodes) }
+
+    /// Begins the move, and returns whether the disaster may follow it now.
+    func advanceMissedMove() -> Bool {
+        let placement = plan.placements[0]
+        let place = manager.place(of: placement.group)
+        guard manager.work[place].desired != placement.holders else {
+            guard isSurvivable([]) else { return false }
+            manager.work[place].desired = Self.movesOfFirstHolders[random.draw(below: Self.movesOfFirstHolders.count)]
+            record(.fault, absentHolder, "is AWAY while the placement moves to \(manager.work[place].desired)")
+            absentHolder.isSwitchedOff = true
+            crash(absentHolder, drawCrashMode(), isSeen: true, restartAfter: 0)
+            return false
+        }
+        let voters = checker.groups[placement.group]?.membership.value.voters.map(SimulatedNode.number) ?? []
+        return voters.sorted() == manager.work[place].desired && random.draw(below: 8) == 0
+    }
+
+    /// All voters that operators want, but for the one that is away.
+    func chooseHoldersAfterMissedMove() -> [Int] {
+        manager.desired(plan.placements[0].group).filter { $0 != absentHolder.number }
+    }
+
+    func bringAbsentHolderBack() {
+        absentHolder.isSwitchedOff = false
+        restart(absentHolder)
+    }
+
+    /// As in `PlacementController`, the directory's word alone destroys no key: a quorum of the group must agree.
+    func isDispensable(_ group: GroupID, at node: SimulatedNode) -> Bool {
+        guard let leader = leader(of: group), answers(leader, node), let view = leader.view(of: group),
+            let members = leader.core?.status(of: group)?.membership
+        else { return false }
+        let answering = members.voters.count { answers(self.node(SimulatedNode.number(of: $0)), leader) }
+        let departure = target.directory.group(group.rawValue)?.departure(of: node.replica.node)
+        return 2 * answering > members.voters.count && departure?.state == .released
+            && view.holder(node.replica.rawValue) == nil
+    }
+
+    /// Every node with a log counts as a survivor, as in the survey of `placement recover`.
+    func recoverAfterMissedMove(_ job: Disaster.Job) {
+        let group = job.group
+        let survivors = nodes.filter { !$0.isGivenUp && $0.lastPosition(of: group) != .zero }
+        guard let node = chooseFounder(of: group, among: survivors),
+            let members = node.core?.status(of: group)?.membership,
+            let row = node.directory.state.group(group.rawValue), row == target.directory.group(group.rawValue)
+        else { return }
+        let holders = node.directory.state.possibleVoters(of: group.rawValue, knownAs: members, isPresent: \.hasJoined)
+        let lost = holders.filter { self.node(SimulatedNode.number(of: $0)).isGivenUp }
+        if row.departure(of: node.replica.node)?.state == .released { events.note(.recoveredFromFormerHolder) }
+        if lost.contains(where: { !members.contains($0) }) { events.note(.unknownHolderFenced) }
+        if !members.contains(node.replica) { events.note(.recoveredFromRemovedMember) }
+        recover(job, from: node, among: survivors, lost: lost)
+    }
+}
