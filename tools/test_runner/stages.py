@@ -4,11 +4,15 @@ from dataclasses import dataclass
 
 # These targets compute for minutes without a pause. They would keep every thread of the pool from tests that wait.
 COMPUTING = ("SimulationTests", "RaftTests", "KeyCryptoTests")
-# Each of these tests computes for a minute or more when it is not optimized, and has no smaller form.
+# Each of these tests computes for ten seconds or more when it is not optimized, and has no smaller form.
 LONG_COMPUTATIONS = (
     r"SimulationTests\.KeyHistoryTests/mutations\(\)",
     r"SimulationTests\.LinearizabilityTests/long\(withRevisions:\)",
-    r"SimulationTests\.SimulatedFederationTests/rareEvents\(\)",
+    r"SimulationTests\.LineageTests/`partners come to rest [^/]*",
+    r"SimulationTests\.PartnershipTests/`(?:after a wipe|the owner removes|the partners)[^/]*",
+    r"SimulationTests\.ReplayTests/sameRun\(seed:\)",
+    r"SimulationTests\.SimulatedFederationTests/(?:abandonedWrap|forgetful|rareEvents|rivalRedo)\(\)",
+    r"SimulationTests\.SimulatedFederationTests/staysMendedUnderAllFaults\(seed:\)",
 )
 # These targets hold real connections to deadlines. They run one test after another, so that none starves the others.
 TIMED = (

@@ -16,13 +16,13 @@ struct LineageTests {
         ),
         (.earlierDisks, [.earlierDiskTurnedAway, .earlierDiskFenced, .earlierDiskMetEmptyDisk]),
         ([.fencedRecoveries, .earlierDisks], [.recoveredFromFenced, .earlierDiskFenced]),
-        (.missedRecoveries, [.laterHistoryKept, .earlierHistoryStopped, .recoveredFromKeptStores]),
+        (.missedRecoveries, [.laterHistoryKept, .earlierHistoryStopped, .recoveredFromKeptStores, .absenteeFenced]),
     ]
 
     @Test("Disks of another lineage stop no node in service, and all nodes end in one history", arguments: kinds)
     func lineages(faults: Faults, events: [RareEvent]) {
         var totals = SimulationTotals()
-        let always: UInt64 = cases(300, quick: 3)
+        let always: UInt64 = cases(300, quick: 1)
         for seed: UInt64 in 1...300 where seed <= always || events.contains(where: totals.events.missing.contains) {
             let result = SeedRun.result(of: seed, faults: SimulationPlan(seed: seed).faults.union(faults))
             #expect(result.violation == nil, "\(result.failure(commit: nil).joined(separator: "\n"))")
@@ -31,15 +31,8 @@ struct LineageTests {
         #expect(events.filter(totals.events.missing.contains) == [])
     }
 
-    @Test("A holder that has heard of neither recovery obeys the fence of the abandoned one, and rejoins")
-    func laggingAbsentee() {
-        let result = SeedRun.result(of: 16, faults: [.partitions, .crashes, .missedRecoveries])
-        #expect(result.violation == nil, "\(result.failure(commit: nil).joined(separator: "\n"))")
-        #expect(result.events[.absenteeFenced] > 0)
-    }
-
     /// In these seeds the fenced node has led the placement, a move is forgotten, and a partner's row is lost.
-    @Test(arguments: cases([302, 359, 504] as [UInt64], quick: [302]))
+    @Test(arguments: [302, 359, 504] as [UInt64])
     func `partners come to rest after a second recovery`(seed: UInt64) {
         let result = SeedRun.result(of: seed, faults: [.partners, .fencedRecoveries])
         #expect(result.violation == nil, "\(result.failure(commit: nil).joined(separator: "\n"))")

@@ -1,5 +1,4 @@
 import Simulation
-import TestSupport
 import Testing
 
 @Suite("Replays")
@@ -11,7 +10,7 @@ struct ReplayTests {
         try plan.changed(by: PlanChanges(clients: 2, trouble: 6_000))
     }
 
-    @Test("A run that is looked at is the run that was not", arguments: cases([UInt64(3), 8], quick: [3]))
+    @Test("A run that is looked at is the run that was not", arguments: [UInt64(3), 8])
     func sameRun(seed: UInt64) {
         let plan = SimulationPlan(seed: seed)
         let blind = SeedRun.result(of: plan)

@@ -110,7 +110,7 @@ struct SimulatedFederationTests {
         (1738, "a region changed its cloud while its node was giving up its vote"),
     ]
 
-    @Test("What was mended stays mended under all faults", arguments: cases(wholePlans.map(\.seed), quick: [597]))
+    @Test("What was mended stays mended under all faults", arguments: wholePlans.map(\.seed))
     func staysMendedUnderAllFaults(seed: UInt64) {
         let result = SeedRun.result(of: SimulationPlan(seed: seed))
         #expect(result.violation == nil, "seed \(seed): \(String(describing: result.violation))")
@@ -279,7 +279,7 @@ struct SimulatedFederationTests {
         ]
         let elsewhere =
             Self.changes.flatMap(\.events) + DisasterTests.kinds.flatMap(\.events) + PartnershipTests.events
-            + LineageTests.kinds.flatMap(\.events) + [.absenteeFenced] + MissedMoveTests.events
+            + LineageTests.kinds.flatMap(\.events) + MissedMoveTests.events
         #expect(totals.events.missing.filter { !rarest.contains($0) && !elsewhere.contains($0) } == [])
     }
 
