@@ -1,8 +1,9 @@
 """What `placement recover` says of other placements, and of files that may be another federation's."""
 
 import json
+import shutil
 
-from disasters import CENTRAL, NORTH, WEST, at, await_voters, create_key, insist, launch, lose
+from disasters import CENTRAL, NORTH, WEST, at, await_voters, create_key, data_of, insist, launch, lose
 from restore_site import RestoreSite
 
 from local_federation import ROOT
@@ -72,13 +73,18 @@ def test_a_backup_from_before_a_recovery_is_not_called_merely_behind(federation)
     assert "is behind the survivor. It may be from a history" in compare_after_a_loss()
 
 
-def set_up_anew_behind_a_backup(federation):
+def back_up_in_a_late_term(federation):
     site = RestoreSite(federation)
-    # The later term puts this history ahead of the next federation's.
+    # The later term puts this history ahead of another federation's.
     for node in [CENTRAL, WEST] * 5:
         site.insist(f"leadership transfer eu --to {node}")
     site.create("orders")
     site.back_up()
+    return site
+
+
+def set_up_anew_behind_a_backup(federation):
+    site = back_up_in_a_late_term(federation)
     site.lose_everything()
     return site
 
@@ -113,3 +119,21 @@ def test_a_backup_of_an_earlier_setup_does_not_replace_newer_secrets(federation)
     assert "a version of a secret of tenant acme that was made after" in refusal
     assert "payroll" not in refusal
     assert "newer" in site.insist("secret get eu/acme/secret/payroll --field password").text
+
+
+def test_a_later_backup_of_another_setup_does_not_replace_the_survivor(federation):
+    nodes = (WEST, CENTRAL, NORTH)
+    sealed = create_key(federation, "eu/acme/mine")
+    insist(federation, "decrypt", *at(federation, NORTH), stdin=sealed)
+    federation.kill(*nodes)
+    aside = {node: data_of(federation, node).rename(federation.folder / f"{node}.aside") for node in nodes}
+    federation.claviger("local", "up", "--topology", "topology.yaml", "--timeout", "180")
+    site = back_up_in_a_late_term(federation)
+    federation.kill(*nodes)
+    for node in nodes:
+        shutil.rmtree(data_of(federation, node))
+        aside[node].rename(data_of(federation, node))
+    federation.start(*nodes)
+
+    assert "is from another setup or restore" in try_to_replace_the_survivor(site)
+    assert insist(federation, "decrypt", stdin=sealed).stdout == b"eu/acme/mine"

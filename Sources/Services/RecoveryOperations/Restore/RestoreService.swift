@@ -110,7 +110,7 @@ package final class RestoreService: Sendable {
             var started = StartedRestore()
             var attempt: UInt64?
             if options.mode != .drill { try await checkFeatureLevel(for: source, options) }
-            let start = { try await RestoreStart(source.origin, options, at: runtime, of: self.core, in: context) }
+            let start = { try await RestoreStart(source, options, at: runtime, of: self.core, in: context) }
             switch options.mode {
             case .drill: break
             case .rehearsal:

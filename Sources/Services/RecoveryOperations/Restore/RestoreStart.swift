@@ -18,8 +18,6 @@ struct RestoreStart: Sendable {
     private static let quietTime = Duration.milliseconds(1500)
     /// More entries than one chunk makes. A node may finish its chunk after the command has died.
     private static let entriesOfLiveRestore: UInt64 = 32
-    /// The view is locked while a page is read.
-    private static let pageSize = 1000
 
     let step: Step
     private let origin: Restoration.Origin
@@ -31,10 +29,10 @@ struct RestoreStart: Sendable {
 
     /// Throws where the backup cannot be restored now, and says what to do.
     init(
-        _ origin: Restoration.Origin, _ options: RestoreOptions, at runtime: PlacementRuntime, of core: NodeCore,
+        _ source: RestoreSource, _ options: RestoreOptions, at runtime: PlacementRuntime, of core: NodeCore,
         in context: RequestContext
     ) async throws(KMSError) {
-        self.origin = origin
+        origin = source.origin
         self.options = options
         self.runtime = runtime
         self.core = core
@@ -45,6 +43,9 @@ struct RestoreStart: Sendable {
             return
         }
         step = try Self.step(from: record, in: runtime.view, to: origin, options)
+        if step == .replace, record.restoration?.origin.isRecovery == true, record.stage != .discarding {
+            try SurvivorComparison(view: runtime.view).checkIsReplaceable(by: source.manifest)
+        }
     }
 
     /// The placement's record, once it is plain that no other restore is running.
@@ -100,7 +101,6 @@ struct RestoreStart: Sendable {
             } catch {
                 throw KMSError(error)
             }
-            if record.restoration?.origin.isRecovery == true { try checkNothingIsLater(than: origin, in: view) }
             return .replace
         }
         if let restoration = record.restoration, stage == .redoing, restoration.origin.backup == origin.backup,
@@ -113,39 +113,6 @@ struct RestoreStart: Sendable {
             stage == .loading ? Refusal(.anotherRestoreUnfinished, .name(record.restoring)) : record.refusal(in: stage)
         let canReplace = view.featureLevel >= FeatureLevel.safeRestores
         throw KMSError(reason: .restoreUnfinished(refusal, canReplace: canReplace), refusal.message)
-    }
-
-    /// Positions say nothing about a backup of another setup, which can seem ahead and lack the survivor's data.
-    private static func checkNothingIsLater(than backup: Restoration.Origin, in view: KeyView) throws(KMSError) {
-        guard
-            let later = firstKey(withVersionAfter: backup.time, in: view)
-                ?? firstSecret(withVersionAfter: backup.time, in: view)
-        else { return }
-        throw KMSError(
-            reason: .placementNotEmpty,
-            "the survivor has a version of \(later) that was made after backup \(backup.backup), and would lose it: "
-                + "the backup seems to be from another setup of the federation. Use a later backup, or open the "
-                + "placement as it is")
-    }
-
-    private static func firstKey(withVersionAfter time: Int64, in view: KeyView) -> String? {
-        var after: KeyName?
-        while case let page = view.keys(after: after, limit: pageSize).map(\.key), !page.isEmpty {
-            if let key = page.first(where: { $0.versions.contains { $0.createdAt > time } }) { return "\(key.name)" }
-            after = page.last?.name
-        }
-        return nil
-    }
-
-    /// A path can be confidential, and the caller may have no right to list it, so only the tenant is named.
-    private static func firstSecret(withVersionAfter time: Int64, in view: KeyView) -> String? {
-        var after: ResourceID?
-        while case let page = view.resources(.all(.secret), after: after, limit: pageSize), !page.isEmpty {
-            let later = page.first { Secret(body: $0.body)?.versions.contains { $0.writtenAt > time } == true }
-            if let tenant = later?.id.tenant { return "a secret of tenant \(tenant)" }
-            after = page.last?.id
-        }
-        return nil
     }
 
     /// Whoever finishes another operator's restore must not open it sooner than that one meant to.
