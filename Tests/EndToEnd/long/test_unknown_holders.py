@@ -85,15 +85,19 @@ def test_a_voter_that_missed_a_move_has_the_new_holders_fenced(six, former_holde
         await_refusal(six, "disabled", "decrypt", *at(six, node), stdin=sealed)
 
 
-def test_a_former_holder_with_the_only_replica_recovers_the_placement_and_leaves(six):
-    sealed = insist(six, "encrypt", KEY, *at(six, NORTH), stdin=b"order").stdout
+def recover_from_north_after_a_move(six):
     six.kill(NORTH)
     move(six, IN_THE_US, "--wait", "5", check=False)
     wait_for("the others have wiped", lambda: all("epoch keys wiped" in log_of(six, node) for node in (WEST, CENTRAL)))
     lose(six, *LEARNERS)
     launch(six, NORTH)
-
     insist(six, "placement", "recover", "us", "--yes")
+
+
+def test_a_former_holder_with_the_only_replica_recovers_the_placement_and_leaves(six):
+    sealed = insist(six, "encrypt", KEY, *at(six, NORTH), stdin=b"order").stdout
+
+    recover_from_north_after_a_move(six)
 
     launch(six, *LEARNERS)
     wait_for("the survivor has wiped", lambda: "epoch keys wiped" in log_of(six, NORTH))
@@ -123,3 +127,15 @@ def test_a_former_holder_whose_log_ends_after_its_removal_recovers_the_placement
     wait_for("the survivor has wiped", lambda: "epoch keys wiped" in log_of(six, NORTH))
     for node in LEARNERS:
         assert insist(six, "decrypt", *at(six, node), stdin=sealed).stdout == b"order"
+
+
+def test_a_former_holder_serves_and_hands_on_a_placement_whose_holders_never_return(six):
+    sealed = insist(six, "encrypt", KEY, *at(six, NORTH), stdin=b"order").stdout
+    recover_from_north_after_a_move(six)
+
+    assert insist(six, "decrypt", stdin=sealed).stdout == b"order"
+    abandoned = [word for node in LEARNERS for word in ("--abandon", node)]
+    lines = (six.folder / "topology.yaml").read_text(encoding="utf-8").splitlines(keepends=True)
+    (six.folder / "back.yaml").write_text("".join(line for line in lines if "name: us-" not in line), encoding="utf-8")
+    six.claviger("topology", "apply", "back.yaml", "--yes", *abandoned)
+    assert insist(six, "decrypt", *at(six, WEST), stdin=sealed).stdout == b"order"

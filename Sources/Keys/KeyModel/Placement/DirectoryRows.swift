@@ -112,7 +112,8 @@ package struct DirectoryGroup: Hashable, Sendable {
     package var nonVoters: [UInt64] = []
     /// Counts the changes from 1.
     package var version: UInt64
-    /// Who was to vote when the change began that is under way; empty when none is.
+    /// Who was to vote when the change began that is under way, and a leaving holder that has recovered the group.
+    /// Empty when no change is under way.
     package var previous: [UInt64] = []
     /// The nodes that hold it no longer, by number.
     package var departures: [Departure] = []

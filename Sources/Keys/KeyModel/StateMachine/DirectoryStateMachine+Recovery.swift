@@ -57,7 +57,6 @@ extension DirectoryStateMachine {
             !group.replicas.isEmpty
         {
             group.departures[place].state = .leaving
-            if group.isSettled { group.previous = group.replicas }
         }
         // A holder that is leaving can be in neither list, and may still have the most advanced log.
         let isLeaving = group.departure(of: node)?.state == .leaving
@@ -67,6 +66,10 @@ extension DirectoryStateMachine {
         }
         if let rival = rival(of: claim, in: group, table: &table) {
             throw Refusal(.groupClaimed, .placement(group.placement), .name(rival.name))
+        }
+        if isLeaving, !group.previous.contains(claim.replica), !group.replicas.isEmpty {
+            // It becomes the only voter, and clients and other nodes find a moving group by this list.
+            group.previous = ((group.isSettled ? group.replicas : group.previous) + [claim.replica]).sorted()
         }
         let term = term(of: claim, after: group.founder, record: record)
         group.founder = DirectoryGroup.Founder(replica: claim.replica, term: term)

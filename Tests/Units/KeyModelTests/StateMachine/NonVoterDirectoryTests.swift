@@ -99,7 +99,7 @@ struct NonVoterDirectoryTests {
         let group = table.group(2)
         #expect(refusal == (hasWiped ? .claimantFenced : nil))
         #expect(group?.departure(of: 4)?.state == (hasWiped ? .wiped : .leaving))
-        #expect(group?.isSettled == hasWiped)
+        #expect(group?.previous == (hasWiped ? [] : [1, 2, 3, 4].map { KeyFixture.replica($0) }))
     }
 
     @Test("The removal of a placement waits for the wipes of its non-voters") mutating func removal() {
