@@ -238,3 +238,26 @@ def test_the_latest_keys_return_after_two_survivors_have_fenced_each_other(relea
     insist(four, "placement", "recover", "eu", "--yes")
 
     assert insist(four, "decrypt", stdin=late).stdout == b"late"
+
+
+def test_a_node_that_only_an_abandoned_recovery_has_fenced_returns_with_its_stores(six):
+    absent = LEARNERS[0]
+    six.kill(CENTRAL, NORTH, absent, LEARNERS[1])
+    recover(six, "us")
+    six.kill(WEST, LEARNERS[2])
+    launch(six, NORTH)
+    recover(six)
+    six.kill(NORTH)
+    launch(six, WEST, absent)
+    await_fence(six, absent)
+    six.kill(WEST)
+    launch(six, NORTH)
+
+    await_refusal(
+        six, "an abandoned recovery has fenced it", "node", "rejoin", absent, "--keep-stores", *at(six, NORTH)
+    )
+    insist(six, "node", "rejoin", absent, *at(six, NORTH))
+    insist(six, "node", "rejoin", absent, "--keep-stores", *at(six, NORTH))
+
+    insist(six, "placement", "recover", "us", "--yes")
+    assert absent in six.json("placement", "show", "us")["leader"]

@@ -54,7 +54,9 @@ package enum CommandLineAdvice {
         case .subjectIsAuthority: return "; see `claviger ca trust --remove`"
         case .nodeFenced(let node, let canReturn): return ": " + forFencedNode(node, canReturn: canReturn)
         case .nodeNotFenced:
-            return ". If it says that it is fenced, it runs on another disk: rejoin it without --keep-stores first"
+            return
+                ". If it says that it is fenced, it runs on another disk or an abandoned recovery has fenced it: keep "
+                + "its disk, rejoin it without --keep-stores first, and then repeat this command"
         case .diskUnknown: return " with --endpoint and --only"
         case .auditRetained(let placement, let age):
             return ": wait, or have `claviger audit prune \(placement) --older-than \(AuditRetention.text(age))` "
