@@ -232,8 +232,14 @@ def test_the_latest_keys_return_after_two_survivors_have_fenced_each_other(relea
     insist(four, "federation", "upgrade")
     lose(four, WEST)
     disk.rename(data_of(four, WEST))
+    refusals = log_of(four, WEST).count(f'peer.id={NORTH} reason="fenced')
     launch(four, WEST)
     insist(four, "node", "rejoin", WEST)
+    # The new disk of eu-north has met only the empty disk of eu-west.
+    wait_for(
+        "eu-north turns the disk away", lambda: log_of(four, WEST).count(f'peer.id={NORTH} reason="fenced') > refusals
+    )
+    await_refusal(four, "ask an older node", "node", "rejoin", WEST, "--keep-stores", *at(four, NORTH))
     insist(four, "node", "rejoin", WEST, "--keep-stores", *at(four, SPARE))
     insist(four, "placement", "recover", "eu", "--yes")
 
