@@ -65,10 +65,12 @@ package struct FederationHealth: Sendable {
         let nonVoters: [String]
         /// The former holders that have confirmed the wipe of their replicas.
         let wiped: [String]
+        /// The former holders that may still have their replicas.
+        let unwiped: [String]
 
         package init(
             id: UInt64, placement: String, holders: [String], survive: FailureDomain? = nil, nonVoters: [String] = [],
-            wiped: [String] = []
+            wiped: [String] = [], unwiped: [String] = []
         ) {
             self.id = id
             self.placement = placement
@@ -76,6 +78,7 @@ package struct FederationHealth: Sendable {
             self.survive = survive
             self.nonVoters = nonVoters
             self.wiped = wiped
+            self.unwiped = unwiped
         }
     }
 

@@ -12,7 +12,7 @@ struct RecoveryAdvice {
         let names = groups.filter { group in
             let isHeld =
                 group.voters.contains(node.name) || group.group.holders.contains(node.name)
-                || group.group.nonVoters.contains(node.name)
+                || group.group.nonVoters.contains(node.name) || group.group.unwiped.contains(node.name)
                 || node.facts.replicas.contains { $0.group == group.group.id || $0.placement == group.group.placement }
             let isDivided = !group.rivals.isEmpty || group.displaced != nil || group.holderOfLaterHistory == node.name
             let isDown = !group.hasMajority || closed.contains(group.group.placement) || isDivided
@@ -108,7 +108,11 @@ struct RecoveryAdvice {
         guard !group.isDirectory else { return "run \(recoverDirectory)" }
         if group.survivors.isEmpty, group.fencedCopies.isEmpty {
             let first = isDirectoryDown ? "run \(recoverDirectory), then " : ""
-            return "\(first)start the holders with empty disks, run 'claviger node rejoin NODE' for each, and then run "
+            let former = group.group.unwiped.joined(separator: ", ")
+            let tryFormer =
+                former.isEmpty ? "" : "start \(former), which held it earlier, and ask again; failing that, "
+            return
+                "\(tryFormer)\(first)start the holders with empty disks, run 'claviger node rejoin NODE' for each, and then run "
                 + "'claviger restore \(group.name)'"
         }
         var commands = isDirectoryDown ? [recoverDirectory] : []

@@ -14,7 +14,7 @@ extension FederationSurvey {
         let placements = federation.placements.map {
             FederationHealth.Group(
                 id: $0.group, placement: $0.name, holders: $0.voters, survive: FailureDomain(rawValue: $0.survive),
-                nonVoters: $0.nonVoters, wiped: $0.wiped)
+                nonVoters: $0.nonVoters, wiped: $0.wiped, unwiped: $0.wiping)
         }
         return FederationHealth(
             nodes: federation.nodes.map(health(of:)), groups: [directory] + placements, featureLevel: featureLevel)
