@@ -17,6 +17,7 @@ from disasters import (
     launch,
     log_of,
     lose,
+    replace_disk,
     start_with_learners,
 )
 
@@ -85,11 +86,24 @@ def test_a_voter_that_missed_a_move_has_the_new_holders_fenced(six, former_holde
         await_refusal(six, "disabled", "decrypt", *at(six, node), stdin=sealed)
 
 
+def test_a_wipe_by_a_new_disk_is_not_reported_for_the_earlier_one(six):
+    replace_disk(six, WEST)
+    move(six, AFTER)
+
+    lines = six.claviger("placement", "verify").text.splitlines()
+
+    assert f"us: {CENTRAL} has left, and confirmed its wipe" in lines
+    assert any(line.startswith(f"us: {WEST} has left") and "for its earlier disks" in line for line in lines)
+
+
 def recover_from_north_after_a_move(six):
     six.kill(NORTH)
     move(six, IN_THE_US, "--wait", "5", check=False)
     wait_for("the others have wiped", lambda: all("epoch keys wiped" in log_of(six, node) for node in (WEST, CENTRAL)))
     lose(six, *LEARNERS)
+    advice = six.claviger("doctor", check=False).text
+    assert f"start {NORTH}, which held it earlier" in advice
+    assert "Keep its disk" in next(line for line in advice.splitlines() if f"failure ({NORTH}" in line)
     launch(six, NORTH)
     insist(six, "placement", "recover", "us", "--yes")
 

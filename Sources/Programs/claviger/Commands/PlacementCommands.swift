@@ -164,8 +164,12 @@ private struct FormerHolder: Encodable {
         }
     }
 
-    var text: String {
+    /// A node confirms the wipe of its present disk only.
+    func text(in survey: FederationSurvey) -> String {
         switch state {
+        case .wiped where survey.federation.nodes.contains { $0.name == node && $0.incarnation > 1 }:
+            "\(placement): \(node) has left, and confirmed its wipe; for its earlier disks, see `claviger placement "
+                + "epochs \(placement)`"
         case .wiping: "\(placement): \(node) has left, and has not confirmed its wipe yet"
         case .wiped: "\(placement): \(node) has left, and confirmed its wipe"
         case .abandoned: "\(placement): \(node) was abandoned without a wipe: its disk may still hold keys"
@@ -195,7 +199,7 @@ extension PlacementVerdict {
             lines.append(
                 "\(placement.name) [\(place)]: nothing at \(others.isEmpty ? "-" : others.joined(separator: ", "))")
         }
-        lines += FormerHolder.all(in: survey).map(\.text)
+        lines += FormerHolder.all(in: survey).map { $0.text(in: survey) }
         let finding =
             violations.isEmpty
             ? "all key material found is inside its placement" : violations.count.counted("violation")
