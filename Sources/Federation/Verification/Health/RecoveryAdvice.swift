@@ -108,12 +108,12 @@ struct RecoveryAdvice {
         guard !group.isDirectory else { return "run \(recoverDirectory)" }
         if group.survivors.isEmpty, group.fencedCopies.isEmpty {
             let first = isDirectoryDown ? "run \(recoverDirectory), then " : ""
-            let former = group.group.unwiped.joined(separator: ", ")
-            let tryFormer =
-                former.isEmpty ? "" : "start \(former), which held it earlier, and ask again; failing that, "
-            return
-                "\(tryFormer)\(first)start the holders with empty disks, run 'claviger node rejoin NODE' for each, and then run "
+            let restore =
+                "\(first)start the holders with empty disks, run 'claviger node rejoin NODE' for each, and then run "
                 + "'claviger restore \(group.name)'"
+            guard !group.group.unwiped.isEmpty else { return restore }
+            let former = group.group.unwiped.joined(separator: ", ")
+            return "start \(former), which held it earlier, and run 'claviger doctor' again. Failing that, \(restore)"
         }
         var commands = isDirectoryDown ? [recoverDirectory] : []
         commands += group.fencedCopies.map { "'claviger node rejoin \($0) --keep-stores'" }
