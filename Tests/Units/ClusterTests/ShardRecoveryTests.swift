@@ -33,6 +33,43 @@ struct ShardRecoveryTests {
         #expect(try leader.store.log(of: ShardCluster.group).lastIndex < position.index)
     }
 
+    @Test("A removed member goes on although it remembers its leader")
+    func removedMember() throws {
+        let cluster = try ShardCluster()
+        let leader = try #require(cluster.elect())
+        let removed = try #require(cluster.nodes.first { $0 !== leader })
+        try cluster.write("a=1", at: leader)
+        let change = MembershipChange(changes: [
+            .init(.removeReplica, removed.replica), .init(.addVoter, leader.replica),
+        ])
+        cluster.turn(
+            leader, [.changeMembership(ShardCluster.group, change, deadline: cluster.deadline(in: 3)) { _ in }])
+        cluster.run(milliseconds: 500)
+        for node in cluster.nodes where node !== removed { node.isUp = false }
+        cluster.run(milliseconds: 3_000)
+        let status = try #require(removed.core.status(of: ShardCluster.group))
+        try #require(status.leader == leader.replica && !status.membership.contains(removed.replica))
+
+        #expect(try force(removed, in: cluster) != nil)
+        #expect(try cluster.write("a=2", at: removed)?.outcome as? [UInt8] == Array("1".utf8))
+    }
+
+    @Test("An empty replica that has heard of another founder begins no second history")
+    func secondFounder() throws {
+        let cluster = try ShardCluster(2, voters: 0)
+        for node in cluster.nodes { cluster.create(Membership(), on: node) }
+        let founder = cluster.nodes[0]
+        let empty = cluster.nodes[1]
+        _ = try force(founder, in: cluster)
+        let change = MembershipChange(changes: [.init(.addLearner, empty.replica)])
+        cluster.turn(
+            founder, [.changeMembership(ShardCluster.group, change, deadline: cluster.deadline(in: 3)) { _ in }])
+        cluster.run(milliseconds: 500)
+        try #require(empty.core.status(of: ShardCluster.group)?.leader == founder.replica)
+
+        #expect(throws: ClusterError.self) { try force(empty, in: cluster) }
+    }
+
     @Test("A log is compacted only as far as its state machine allows")
     func compactionLimit() throws {
         let cluster = try ShardCluster(1, voters: 0) { ($0.logTrail, $0.compactionStep) = (2, 2) }

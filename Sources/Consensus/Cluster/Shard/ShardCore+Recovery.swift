@@ -125,8 +125,10 @@ extension ShardCore {
             wake(group)
             pump()
             if let stopped = group.stopped { throw stopped }
-            // A replica without a vote remembers its leader however long that is silent.
-            guard group.core.leader == .none || !group.core.membership.allVoters.contains(configuration.replica) else {
+            // A learner or a removed member remembers its leader however long that is silent. An empty replica knows
+            // no members, and its leader is the founder of another restore.
+            let voters = group.core.membership.allVoters
+            guard group.core.leader == .none || !voters.isEmpty && !voters.contains(configuration.replica) else {
                 throw .refused(
                     "group \(group.id.rawValue) has a leader by now, perhaps through another operator's recovery or "
                         + "restore: run `claviger doctor` to see what remains to be done")
