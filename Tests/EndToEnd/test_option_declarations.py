@@ -1,4 +1,4 @@
-"""The checks that ArgumentParser makes only with the condition DEBUG, which no build gives it."""
+"""ArgumentParser finds these mistakes only with the condition DEBUG, which no build gives it."""
 
 import json
 import subprocess
