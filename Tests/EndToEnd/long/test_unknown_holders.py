@@ -96,6 +96,13 @@ def test_a_wipe_by_a_new_disk_is_not_reported_for_the_earlier_one(six):
     assert any(line.startswith(f"us: {WEST} has left") and "for its earlier disks" in line for line in lines)
 
 
+def expect_holders_to_take_over(six, sealed):
+    launch(six, *LEARNERS)
+    wait_for("the survivor has wiped", lambda: "epoch keys wiped" in log_of(six, NORTH))
+    for node in LEARNERS:
+        assert insist(six, "decrypt", *at(six, node), stdin=sealed).stdout == b"order"
+
+
 def recover_from_north_after_a_move(six):
     six.kill(NORTH)
     move(six, IN_THE_US, "--wait", "5", check=False)
@@ -113,10 +120,7 @@ def test_a_former_holder_with_the_only_replica_recovers_the_placement_and_leaves
 
     recover_from_north_after_a_move(six)
 
-    launch(six, *LEARNERS)
-    wait_for("the survivor has wiped", lambda: "epoch keys wiped" in log_of(six, NORTH))
-    for node in LEARNERS:
-        assert insist(six, "decrypt", *at(six, node), stdin=sealed).stdout == b"order"
+    expect_holders_to_take_over(six, sealed)
 
 
 def test_a_former_holder_whose_log_ends_after_its_removal_recovers_the_placement(six):
@@ -137,10 +141,7 @@ def test_a_former_holder_whose_log_ends_after_its_removal_recovers_the_placement
 
     insist(six, "placement", "recover", "us", "--yes")
 
-    launch(six, *LEARNERS)
-    wait_for("the survivor has wiped", lambda: "epoch keys wiped" in log_of(six, NORTH))
-    for node in LEARNERS:
-        assert insist(six, "decrypt", *at(six, node), stdin=sealed).stdout == b"order"
+    expect_holders_to_take_over(six, sealed)
 
 
 def test_a_former_holder_serves_and_hands_on_a_placement_whose_holders_never_return(six):
