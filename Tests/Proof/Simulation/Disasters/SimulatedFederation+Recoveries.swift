@@ -114,8 +114,8 @@ extension SimulatedFederation {
         let origin = Restoration.Origin(backup: "", group: job.group.rawValue, position: position, time: 0)
         let state = node.directory.state
         var unknown: [Wipe] = []
-        // Seeds without non-voters keep their course, because tests pin some of them.
-        if plan.faults.contains(.nonVoters), let row = state.group(job.group.rawValue),
+        // The product always names them. Other runs keep their course, because tests pin some of their seeds.
+        if !plan.faults.isDisjoint(with: [.nonVoters, .missedMoves]), let row = state.group(job.group.rawValue),
             let view = node.view(of: job.group)
         {
             unknown = state.unknownDisks(

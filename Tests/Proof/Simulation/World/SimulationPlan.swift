@@ -230,7 +230,7 @@ package struct SimulationPlan: Hashable, Sendable {
                 holders: [5, 6, 7])
         ]
         plan.clients = min(clients, 2)
-        plan.faults.formIntersection([.missedMoves, .withScripted, .rivalOperators])
+        plan.faults.formIntersection([.missedMoves, .withScripted, .rivalOperators, .turnover])
         plan.faults.formUnion([.recoveries, .returningDisks])
         plan.pace = max(pace, 500_000_000)
         // The move and the recovery are to fall into the trouble.
