@@ -60,13 +60,13 @@ extension FederationService {
         // A disk that was set aside can return after the node has run on another one.
         let former = core.cluster.peerDisks.formerStores(of: node)
         let presented = core.cluster.peerDisks.presentedStore(of: node.number)
-        // An unknown disk is an empty one, unless it can be of an incarnation that this node has never met.
-        let mayBeUnmet = presented != nil && !core.cluster.peerDisks.hasMetAllFormerDisks(of: node)
-        guard let store = former.first(where: { $0 == presented }) ?? (mayBeUnmet ? nil : former.last) else {
+        // An unknown disk may be the right one. This node may have missed its incarnation, or, while its own disk
+        // was empty, have taken another empty disk for that incarnation's.
+        guard let store = presented ?? former.last, former.contains(store) else {
             throw KMSError(
                 reason: .diskUnknown,
-                "node \(core.node) has never been connected to the former disk of \(node.name): start "
-                    + "\(node.name) on that disk, or ask an older node"
+                "node \(core.node) cannot tell which is the former disk of \(node.name): start \(node.name) on "
+                    + "that disk, or ask an older node"
             )
         }
         return store
@@ -120,10 +120,6 @@ extension ClusterNode {
 }
 
 extension PeerDiskRegistry {
-    fileprivate func hasMetAllFormerDisks(of node: DirectoryNode) -> Bool {
-        (1..<node.incarnation).allSatisfy { store(of: ReplicaID(node: node.number, incarnation: $0)) != nil }
-    }
-
     /// The stores of the node's earlier incarnations that this node has met.
     fileprivate func formerStores(of node: DirectoryNode) -> [[UInt8]] {
         let met = (1..<node.incarnation).compactMap { store(of: ReplicaID(node: node.number, incarnation: $0)) }

@@ -205,7 +205,29 @@ def released_four(tmp_path):
         yield start_with_spare(start, tmp_path)
 
 
-def test_the_latest_keys_return_after_two_survivors_have_fenced_each_other(released_four, programs):
+def launch_until(federation, node, words):
+    """Starts a node, and waits for a new line with these words in its log."""
+    earlier = log_of(federation, node).count(words)
+    launch(federation, node)
+    wait_for(f"{node} logs '{words}'", lambda: log_of(federation, node).count(words) > earlier)
+
+
+def rejoin_in_turn(four):
+    """The new disk of eu-north meets no disk of the first incarnation of eu-west."""
+    launch_until(four, WEST, "rejoining as the next incarnation")
+    launch(four, NORTH)
+
+
+def rejoin_after_meeting(four):
+    """The new disk of eu-north takes the empty disk of eu-west for that of the first incarnation."""
+    four.kill(CENTRAL, SPARE)
+    launch(four, WEST)
+    launch_until(four, NORTH, f"Peer connected peer.id={WEST}")
+    launch(four, CENTRAL, SPARE)
+
+
+@pytest.mark.parametrize(("rejoin", "reason"), [(rejoin_in_turn, "fenced"), (rejoin_after_meeting, "replaced-disk")])
+def test_the_latest_keys_return_after_two_survivors_have_fenced_each_other(released_four, programs, rejoin, reason):
     four = released_four
     four.kill(NORTH)
     lose(four, CENTRAL)
@@ -227,18 +249,13 @@ def test_the_latest_keys_return_after_two_survivors_have_fenced_each_other(relea
     four.kill(WEST)
     disk = data_of(four, WEST).rename(four.folder / "set-aside")
     lose(four, NORTH)
-    launch(four, WEST, NORTH)
+    rejoin(four)
     await_voters(four, "directory")
     insist(four, "federation", "upgrade")
     lose(four, WEST)
     disk.rename(data_of(four, WEST))
-    refusals = log_of(four, WEST).count(f'peer.id={NORTH} reason="fenced')
-    launch(four, WEST)
+    launch_until(four, WEST, f'peer.id={NORTH} reason="{reason}')
     insist(four, "node", "rejoin", WEST)
-    # The new disk of eu-north has met only the empty disk of eu-west.
-    wait_for(
-        "eu-north turns the disk away", lambda: log_of(four, WEST).count(f'peer.id={NORTH} reason="fenced') > refusals
-    )
     await_refusal(four, "ask an older node", "node", "rejoin", WEST, "--keep-stores", *at(four, NORTH))
     insist(four, "node", "rejoin", WEST, "--keep-stores", *at(four, SPARE))
     insist(four, "placement", "recover", "eu", "--yes")
