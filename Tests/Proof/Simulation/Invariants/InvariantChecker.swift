@@ -4,7 +4,7 @@ import Raft
 import Storage
 
 /// Sees every disk, message and answer at once and keeps the first violation of an invariant. The numbers of the
-/// invariants are those of `docs/design/testing.md`.
+/// invariants are those of `docs/design/simulation.md`.
 final class InvariantChecker {
     private(set) var groups = GroupHistories()
     /// By replica: the disk under which it acted.
@@ -133,7 +133,7 @@ extension InvariantChecker {
     }
 }
 
-/// An invariant that did not hold, in the numbering of `docs/design/testing.md`.
+/// An invariant that did not hold, in the numbering of `docs/design/simulation.md`.
 package struct Violation: Error, Hashable, Sendable, CustomStringConvertible {
     package var invariant: String
     package var text: String
