@@ -24,7 +24,7 @@ def machine(programs) -> Iterator[Federation]:
 
 
 def setup(machine: Federation, *options: str, cluster: str = "prod", check: bool = True) -> Result:
-    common = ["--image=registry.example/claviger:0.3.0", "--out=etc", "--machine=kube-1", "--output=json"]
+    common = ["--image=registry.example/claviger:0.4.0", "--out=etc", "--machine=kube-1", "--output=json"]
     return machine.claviger("kubernetes", "setup", cluster, f"--topology={TOPOLOGY}", *common, *options, check=check)
 
 

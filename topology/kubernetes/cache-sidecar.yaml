@@ -21,7 +21,7 @@ spec:
         - name: claviger-cache
           # This makes it a sidecar, which starts before the application and stops after it.
           restartPolicy: Always
-          image: registry.example/claviger:0.3.0
+          image: registry.example/claviger:0.4.0
           command: [claviger, cache, serve]
           args:
             - --socket=/run/claviger/cache.sock

@@ -15,7 +15,7 @@ spec:
   terminationGracePeriodSeconds: 15
   containers:
     - name: plugin
-      image: registry.example/claviger:0.3.0
+      image: registry.example/claviger:0.4.0
       command: [claviger-kms-plugin]
       args: [--config, /etc/claviger/plugin.yaml, --health-address, "127.0.0.1:7312"]
       # This probe passes while the federation is away, because a restart would not help.

@@ -25,7 +25,7 @@ spec:
       terminationGracePeriodSeconds: 15
       containers:
         - name: plugin
-          image: "registry.example/claviger:0.3.0"
+          image: "registry.example/claviger:0.4.0"
           command: [claviger-kms-plugin]
           args:
             - --config=/etc/claviger/plugin.yaml

@@ -86,7 +86,7 @@ spec:
             - --seals=/etc/claviger/seals/seals.yaml
             - --profile=production
             - --identity=/etc/claviger/secret
-          image: "registry.example/claviger:0.3.0"
+          image: "registry.example/claviger:0.4.0"
           securityContext:
             readOnlyRootFilesystem: true
             allowPrivilegeEscalation: false

@@ -16,7 +16,7 @@ spec:
     - name: claviger-proxy
       # This makes it a sidecar, which starts before the client and stops after it.
       restartPolicy: Always
-      image: registry.example/claviger:0.3.0
+      image: registry.example/claviger:0.4.0
       command: [claviger, proxy, eu]
       args:
         - --listen=127.0.0.1:7700

@@ -112,7 +112,7 @@ package struct ClusterSetup: Sendable {
             throw SetupError("--region: a region is given twice")
         }
         guard isPlain(settings.image, besides: "/._-:@") else {
-            throw SetupError("--image: '\(settings.image)' is not an image, such as registry.example/claviger:0.3.0")
+            throw SetupError("--image: '\(settings.image)' is not an image, such as registry.example/claviger:0.4.0")
         }
     }
 

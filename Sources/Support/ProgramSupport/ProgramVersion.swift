@@ -1,7 +1,7 @@
 /// Which release a program belongs to, and how it was compiled.
 package enum ProgramVersion {
     /// The changelog says what is in it.
-    package static let number = "0.3.0"
+    package static let number = "0.4.0"
 
     /// False in the quick build, whose programs are many times slower than those that are shipped.
     package static var isOptimized: Bool {

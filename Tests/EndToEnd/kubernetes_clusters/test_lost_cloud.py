@@ -108,7 +108,7 @@ class Traffic:
 
 def set_up(federation: Federation, etcd: Etcd, cleanup: ExitStack) -> list[Machine]:
     """Follows the printed steps in their order."""
-    options = ["prod", "--topology=topology.yaml", "--image=registry.example/claviger:0.3.0"]
+    options = ["prod", "--topology=topology.yaml", "--image=registry.example/claviger:0.4.0"]
     options += [f"--key={key}={resource}" for resource, key in KEYS.items()]
     options += [f"--region={region}" for region in LOST] + [f"--api-server-uid={os.getuid()}"]
     machines = [Machine(federation, f"kube-{number}", options=options, cleanup=cleanup) for number in (1, 2, 3)]
