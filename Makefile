@@ -21,6 +21,7 @@ BIN := .build/release
 PYTHON := .build/python
 COLLECTORS := .build/collectors
 NGINX := .build/nginx
+HELM := .build/helm/bin
 TOOL := PYTHONPATH=tools python3 -m
 
 # Overridable on the command line.
@@ -42,6 +43,12 @@ LAYERS ?=
 DIST ?= .build/dist
 ROOT ?= /var/tmp/claviger-debian-12
 STEPS ?=
+PARTS ?=
+JOBS ?=
+DRY_RUN ?= no
+MINUTES ?= 60
+KINDS ?=
+FIGURES ?=
 BEFORE ?=
 AFTER ?= $(QUICK)
 MESSAGES ?= yes
@@ -53,6 +60,7 @@ export DEBUG_INFO ?= no
 .PHONY: build build-tests programs quick-programs quick-tests test demo demo-kubernetes up down status
 .PHONY: verify verify-all conformance sim mutants fuzz bench bench-leases chaos compare-calls check fmt lint protos tidy clean
 .PHONY: bench-costs deps-costs deps-databases deps-pkcs11 deps-ci-debian deps-ci deps-validator
+.PHONY: explore figures fuzzer deps-chart deps-monitoring deps-package
 .PHONY: package test-package test-kubernetes test-monitoring
 
 # Builds share one folder, and tests need the machine to themselves.
@@ -83,7 +91,7 @@ deps-moto: deps-test
 deps-interop: deps-python deps-moto ## install the foreign clients and servers without which some tests are skipped
 	@tools/install-packages $(INTEROP_PACKAGES)
 	@tools/install-python $(PYTHON) --requirement tools/requirements-interop.txt
-	@tools/install-grpcurl
+	@tools/install-program grpcurl grpcurl=1.9.3
 	@tools/install-python .build/cryptography 'cryptography==48.*'
 	@$(MAKE) --no-print-directory --silent $(COLLECTORS)/usr/sbin/rsyslogd $(COLLECTORS)/usr/sbin/haproxy
 
@@ -162,13 +170,25 @@ quick-tests: deps
 # Without PyPI the Swift tests still run, and the runner lists the pytest stage as skipped.
 test: deps-test quick-tests ## build quickly and run the tests (FILTER=regular-expression for some)
 	@tools/install-python $(PYTHON) --requirement tools/requirements.txt || true
-	@$(TOOL) test_runner --build $(QUICK) $(if $(value FILTER),--filter '$(subst ','\'',$(value FILTER))',--python-files 2)
+	@$(TOOL) test_runner --build $(QUICK) $(if $(value FILTER),--filter '$(subst ','\'',$(value FILTER))',--overlap --python-files 2)
 
-verify: deps-interop deps-chaos ## prove this commit on the optimized build; resumes, and writes .build/verify/summary.txt
-	@$(TOOL) verify $(if $(STEPS),--only '$(STEPS)')
+# Each part installs what it needs when it is due. A misspelt DRY_RUN must not start a run of an hour.
+VERIFY = $(TOOL) verify $(if $(STEPS),--only '$(STEPS)') $(if $(JOBS),--jobs '$(JOBS)') \
+	$(if $(value PARTS),--parts '$(subst ','\'',$(value PARTS))') \
+	$(if $(filter yes,$(DRY_RUN)),--dry-run,$(if $(filter no,$(DRY_RUN)),,$(error DRY_RUN is '$(DRY_RUN)'; use yes or no)))
 
-verify-all: deps-interop deps-chaos ## the same with every proof that there is; takes hours, and root
-	@$(TOOL) verify --all $(if $(STEPS),--only '$(STEPS)')
+verify: ## as root: run the checks whose inputs have changed, on the optimized build (DRY_RUN=yes only says which, and why)
+	@$(VERIFY)
+
+verify-all: ## the same with every proof that there is; takes hours
+	@$(VERIFY) --all
+
+explore: ## play new seeds, fuzz and try the seeded bugs for MINUTES; resumes (KINDS=seeds,fuzz,bugs for some)
+	@$(TOOL) explore --minutes '$(MINUTES)' $(if $(KINDS),--kinds '$(KINDS)')
+
+# The tool makes the optimized build itself, after it has read the commit.
+figures: ## as root on an idle machine: run the benchmarks (FIGURES=names for some) and rewrite their figures in the manual
+	@$(TOOL) figures $(FIGURES)
 
 demo: quick-programs ## a six-region federation that loses a region and nothing else
 	$(QUICK)/claviger demo
@@ -178,8 +198,10 @@ demo-kubernetes: deps-test ## Secrets of a real kube-apiserver outlive a region,
 	@$(MAKE) --no-print-directory quick-programs
 	CLAVIGER_BIN=$(QUICK) $(TOOL) kubernetes_demo
 
-package: programs ## Debian packages and OCI images, into DIST
+deps-package:
 	@tools/install-packages dpkg-dev python3 ca-certificates
+
+package: programs deps-package ## Debian packages and OCI images, into DIST
 	packaging/build $(BIN) $(DIST)
 
 test-package: ## as root: install what is in DIST on bare Debian machines by the manual, and run the demo there
@@ -193,8 +215,11 @@ deps-validator:
 	@tools/install-packages python3-venv
 	@tools/install-python $(VALIDATOR) kubernetes-validate==1.37.0
 
-test-kubernetes: deps-validator ## check chart and manifests against the API's schemas; needs helm
-	@PATH="$(abspath $(VALIDATOR))/bin:$$PATH" packaging/test-kubernetes
+deps-chart: deps-validator
+	@tools/install-program helm kubernetes-helm
+
+test-kubernetes: deps-chart ## check chart and manifests against the API's schemas; needs helm or micromamba
+	@PATH="$(abspath $(VALIDATOR))/bin:$$PATH:$(abspath $(HELM))" packaging/test-kubernetes
 
 PROMTOOL := .build/prometheus/usr/bin/promtool
 
@@ -207,10 +232,12 @@ $(PROMTOOL):
 deps-ci-debian:
 	@tools/install-packages $(PACKAGES) $(TEST_PACKAGES) $(LINT_PACKAGES) $(INTEROP_PACKAGES)
 
-deps-ci: deps-lint deps-interop deps-kubernetes deps-validator $(PROMTOOL)
+deps-ci: deps-lint deps-interop
 
-test-monitoring: $(PROMTOOL) ## check and test the alert rules, and parse the dashboard's queries
+deps-monitoring: $(PROMTOOL)
 	@tools/install-packages jq
+
+test-monitoring: deps-monitoring ## check and test the alert rules, and parse the dashboard's queries
 	$(PROMTOOL) check rules monitoring/alerts.yaml monitoring/database.yaml monitoring/jobs.yaml monitoring/plugin.yaml
 	$(PROMTOOL) test rules monitoring/*.test.yaml
 	jq -s '{groups: [.[] | .uid as $$name | {name: $$name, rules: [.panels[] | .id as $$id | .targets[] | {record: "p\($$id)\(.refId)", labels: {dashboard: $$name}, expr}]}]}' \
@@ -266,9 +293,11 @@ FUZZ_FLAGS = --scratch-path .build/fuzz --product claviger-fuzz --sanitize=addre
 	-Xswiftc -Xfrontend -Xswiftc -sanitize=fuzzer \
 	-Xlinker --whole-archive -Xlinker $(FUZZ_RUNTIME) -Xlinker --no-whole-archive -Xlinker -lstdc++ -Xlinker -lm
 
-fuzz: deps ## try every decoder with bytes that nobody wrote for SECONDS each (DECODER=names for some)
+fuzzer: deps
 	SWIFT_DETERMINISTIC_HASHING=1 tools/swift-build .build/fuzz/release.yaml -c release $(FUZZ_FLAGS)
 	ASAN_OPTIONS=detect_leaks=0 .build/fuzz/release/claviger-fuzz check
+
+fuzz: fuzzer ## try every decoder with bytes that nobody wrote for SECONDS each (DECODER=names for some)
 	ASAN_OPTIONS=detect_leaks=0 .build/fuzz/release/claviger-fuzz run --seconds $(SECONDS) $(DECODER)
 
 mutants: build ## put known mistakes into a copy of the sources and see which checks notice them (LAYERS=names for some)

@@ -71,7 +71,7 @@ def is_skipped(name: str) -> bool:
 plan = {
     f"{name}/A.swift:7:4": action
     for name, action in json.loads(Path("plan.json").read_text()).items()
-    if re.search(arguments.filter, name) and not is_skipped(name)
+    if re.search(arguments.filter, f"{name}/A.swift:7:4") and not is_skipped(name)
 }
 for identifier in plan:
     write("test", {"kind": "function", "id": identifier})

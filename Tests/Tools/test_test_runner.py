@@ -97,11 +97,26 @@ def test_each_test_runs_once_in_the_mode_of_its_stage(project: Project) -> None:
     ]
 
 
+def test_overlapping_stages_run_at_once_and_an_interrupt_ends_them_all(project: Project) -> None:
+    project.plan({**ONE_IN_EACH_STAGE, next(iter(ONE_IN_EACH_STAGE)): "hang"})
+    process = project.start("--overlap")
+    ended = (line for line in process.stdout if line.startswith("== "))
+    assert {next(ended).split()[1] for _ in range(4)} == {"computing", "timed", "spawning", "integration"}
+    while not (project.root / "pids").exists():
+        time.sleep(0.02)
+    process.terminate()
+    assert "The stage was interrupted." in process.stdout.read()
+    assert process.wait(timeout=60) == 143
+    assert project.survivors() == []
+    [log] = (project.root / ".build/test-logs").iterdir()
+    assert all(f"== {stage}: " in log.read_text() for stage in ("units", "timed", "integration"))
+
+
 def test_long_suites_run_when_a_filter_or_their_stage_names_them(project: Project) -> None:
     project.plan({**ONE_IN_EACH_STAGE, "IntegrationTests.BackupTests/restores()": "fail"})
     status, output = project.run()
     assert status == 0
-    assert "'make verify' adds the stages computing-long, integration-long, pytest-long, aws-clients," in output
+    assert "'make verify' adds the stages computing-long, integration-long, pytest-long, promises," in output
     for arguments in (["--filter", "restores"], ["--only", "integration-long"]):
         status, output = project.run(*arguments)
         assert status == 1
@@ -112,7 +127,7 @@ def test_long_suites_run_when_a_filter_or_their_stage_names_them(project: Projec
     ("stage", "suite", "function"),
     [
         ("computing", "SimulationTests.SimulatedFederationTests", "rareEvents()"),
-        ("integration", "IntegrationTests.StoredFederationTests", "secondRelease()"),
+        ("integration", "IntegrationTests.StoredFederationTests", "secondReleaseInFull()"),
     ],
 )
 def test_a_long_test_runs_apart_from_the_rest_of_its_suite(

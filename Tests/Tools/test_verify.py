@@ -1,183 +1,116 @@
-"""`verify`, started as `make verify` starts it, in a project of stand-ins."""
+"""How `verify` runs parts and reports them. `test_verify_inputs.py` has what makes a part due."""
 
 import json
-import os
 import re
-import shlex
 import signal
-import subprocess
-import sys
-import time
 from pathlib import Path
 
 import pytest
+from verify_project import WAIT, WITH_BOUNDS, Project, needs_root
 
-from verify.checks import first_seed
-from verify.sources import Scope, read_sources
-from verify.steps import ALL_STEPS
-
-HERE = Path(__file__).resolve().parent
-TOOLS = HERE.parents[1] / "tools"
-WAIT = "echo $$ >.build/pid.new; mv .build/pid.new .build/pid; exec sleep 60"
-
-
-class Project:
-    def __init__(self, root: Path) -> None:
-        self.root = root
-        self.write("Package.swift", "// one")
-        self.write("docs/page.md", "one")
-        self.seed_bugs(12, 101)
-        self.write(".gitignore", ".build/\n*.swp\n/.local/\n")
-        swift = shlex.join([sys.executable, "-S", str(HERE / "swift_stand_in.py")])
-        self.write(".build/release/clavigerPackageTests.xctest", f'#!/bin/sh\ncd .build; exec {swift} "$@"\n')
-        (root / ".build/release/clavigerPackageTests.xctest").chmod(0o755)
-        self.write(".build/plan.json", json.dumps({"StorageTests.Log/appends()": "pass"}))
-        for program in ("make", "clavigerd", "claviger-sim", "claviger-chaos"):
-            (root / ".build/release" / program).symlink_to(HERE / "verify_stand_in.sh")
-
-    def write(self, path: str, text: str) -> None:
-        (self.root / path).parent.mkdir(parents=True, exist_ok=True)
-        (self.root / path).write_text(text)
-
-    def seed_bugs(self, *numbers: int) -> None:
-        for number in numbers:
-            self.write(f"Tests/Proof/SeededBugs/{number:02}-mistake.bug", "")
-
-    def answer(self, call: str, script: str | None) -> None:
-        if script is None:
-            (self.root / ".build/answers" / call).unlink()
-        else:
-            self.write(f".build/answers/{call}", script)
-
-    def commit(self) -> None:
-        git = ["git", "-c", "user.name=Test", "-c", "user.email=test@example.org", "-c", "commit.gpgsign=false"]
-        for words in (["init"], ["add", "--all"], ["commit", "--message=Change"]):
-            subprocess.run([*git, *words], cwd=self.root, check=True, capture_output=True)
-
-    def start(self, *arguments: str) -> "subprocess.Popen[str]":
-        return subprocess.Popen(
-            [sys.executable, "-m", "verify", *arguments],
-            cwd=self.root,
-            env={**os.environ, "PYTHONPATH": str(TOOLS), "PATH": f"{self.root}/.build/release:{os.environ['PATH']}"},
-            stdout=subprocess.PIPE,
-            stderr=subprocess.STDOUT,
-            text=True,
-        )
-
-    def start_and_wait(self, steps: str) -> "subprocess.Popen[str]":
-        process = self.start("--only", steps)
-        while process.poll() is None and not (self.root / ".build/pid").exists():
-            time.sleep(0.02)
-        return process
-
-    def run(self, steps: str, *arguments: str) -> int:
-        self.write(".build/calls", "")
-        process = self.start("--only", steps, *arguments)
-        self.output = process.communicate(timeout=60)[0]
-        assert "Traceback" not in self.output
-        return process.returncode
-
-    def calls(self, beginning: str) -> list[str]:
-        return [line for line in (self.root / ".build/calls").read_text().splitlines() if line.startswith(beginning)]
-
-    def row(self, step: str) -> dict[str, str]:
-        lines = (self.root / ".build/verify/summary.txt").read_text().splitlines()
-        titles, *rows = (re.split(r"  +", line) for line in lines)
-        assert [row[0] for row in rows] == [step.name for step in ALL_STEPS]
-        return next(dict(zip(titles, row, strict=True)) for row in rows if row[0] == step)
+from verify.tree import read_tree
 
 
 @pytest.fixture
 def project(tmp_path: Path) -> Project:
-    return Project(tmp_path)
+    return Project(tmp_path / "a project, oddly named")
+
+
+def writes(result: object, status: int = 0) -> str:
+    return f"""echo '{json.dumps(result)}' >"$result"; exit {status}"""
+
+
+def scenario(verdict: str, **more: object) -> str:
+    return writes(
+        {"scenarios": [{"verdict": verdict, "runs": [], "rows": [], **more}]}, status=int(verdict != "passed")
+    )
+
+
+def played(project: Project) -> list[str]:
+    return sorted(call.split()[2] for call in project.calls("claviger-chaos run"))
 
 
 def test_the_table_has_the_figures_and_the_steps_that_did_not_run(project: Project) -> None:
-    assert project.run("units,seeds,chaos-short,seeds-2000,mutants,fuzz") == 0
-    seed = first_seed(read_sources(project.root).fingerprints[Scope.CODE])
-    assert project.row("units")["figure"] == "1 passed, 0 failed, 0 skipped"
-    assert project.row("seeds")["figure"] == f"500 seeds from {seed}, 0 failed"
-    assert project.row("chaos-short")["figure"] == "2 of 2 scenarios"
-    assert project.row("mutants")["figure"] == "2 of 2 bugs caught"
+    assert project.run("seeds,chaos-short,seeds-2000,mutants,fuzz,bench-cache") == 0
+    assert project.row("seeds")["figure"] == "4 of 4 parts; 500 seeds, 0 failed"
+    assert project.row("chaos-short")["figure"] == "7 of 7 scenarios"
+    assert project.row("mutants")["figure"] == "2 bugs caught, 0 only slow, 0 missed"
+    assert project.row("bench-cache")["figure"] == "4 calls"
     assert project.row("install")["result"] == "not run"
+    assert project.row("chaos-full")["result"] == "not run"
     assert project.calls("make")[0] == "make build-tests"
 
 
-def test_a_step_that_passed_is_repeated_only_on_request(project: Project) -> None:
-    project.run("build,seeds")
-    assert project.run("build,seeds") == 0
+def test_the_plan_comes_before_the_build(project: Project) -> None:
+    project.run("bench-cache")
+    plan = "bench-cache: 1 of 1\n   because it has not run yet\n      bench-cache\nverify: 1 of 1 parts are due"
+    assert project.output.startswith(plan)
+
+
+def test_a_part_that_passed_is_repeated_only_on_request(project: Project) -> None:
+    project.run("build,bench-cache")
+    assert project.run("build,bench-cache") == 0
     assert project.calls("") == []
-    assert project.run("seeds", "--again") == 0
-    assert len(project.calls("claviger-sim")) == 1
+    assert project.run("bench-cache", "--again") == 0
+    assert len(project.calls("claviger-bench")) == 1
 
 
-def test_the_build_runs_again_before_any_later_step(project: Project) -> None:
-    project.run("build,seeds")
-    project.run("build,seeds,mutants,fuzz")
+def test_the_build_runs_again_before_any_later_part(project: Project) -> None:
+    project.run("build")
+    project.run("build,mutants,fuzz")
     assert project.calls("make build-tests") == ["make build-tests"]
-
-
-def test_an_edited_page_repeats_only_the_steps_that_read_pages(project: Project) -> None:
-    project.run("units,seeds")
-    project.write("docs/page.md", "two")
-    assert project.run("seeds") == 0
-    assert project.calls("") == []
-    assert project.row("units")["result"] == "not run"
-
-
-def test_edited_code_gets_new_seeds_and_voids_other_results(project: Project) -> None:
-    project.run("seeds,fuzz")
-    before = project.row("seeds")["figure"]
-    project.write("Sources/New.swift", "")
-    project.run("seeds")
-    assert project.row("seeds")["figure"] != before
-    assert project.row("fuzz")["result"] == "not run"
 
 
 def test_a_commit_keeps_the_results_and_clears_the_mark(project: Project) -> None:
     project.commit()
-    project.write("Package.swift", "// two")
+    project.write("Sources/Bytes/Code.swift", "// two")
     (project.root / "docs/page.md").unlink()
-    project.run("units")
-    assert project.row("units")["commit"].endswith("+uncommitted")
+    project.run("bench-cache")
+    assert project.row("bench-cache")["commit"].endswith("+uncommitted")
     project.commit()
-    assert project.run("units") == 0
+    assert project.run("bench-cache") == 0
     assert project.calls("") == []
-    assert re.fullmatch("[0-9a-f]{12}", project.row("units")["commit"])
+    assert re.fullmatch("[0-9a-f]{12}", project.row("bench-cache")["commit"])
 
 
-def test_a_source_archive_has_the_fingerprint_of_its_commit(project: Project) -> None:
+def test_a_source_archive_has_the_files_of_its_commit(project: Project) -> None:
     for name in ("docs/.page.swp", ".local/key", "docs/.local/kept"):
         project.write(name, "")
-    without_git = read_sources(project.root)
+    without_git = read_tree(project.root)
     project.commit()
-    assert read_sources(project.root).fingerprints == without_git.fingerprints
-
-
-@pytest.mark.parametrize("edit", ["echo two >Package.swift", "sleep 0.02; printf '// one' >Package.swift"])
-def test_a_step_during_which_sources_were_written_is_not_run(project: Project, edit: str) -> None:
-    project.answer("claviger-sim mutants", f"{edit}; echo '2 of 2 bugs caught'")
-    assert project.run("mutants,fuzz") == 1
-    assert project.row("mutants")["result"] == "not run"
-    assert project.row("fuzz")["result"] == "passed"
-    assert len(project.calls("make build-tests")) == 2
+    assert read_tree(project.root) == without_git
 
 
 @pytest.mark.parametrize(
     ("step", "call", "script", "words"),
     [
-        ("seeds", "claviger-sim run", "true", "gave no result"),
-        ("seeds", "claviger-sim run", "echo '499 seeds, 0 failed, 9'", "499 seeds"),
-        ("seeds", "claviger-sim run", "echo 'seed 7, I24'; echo '500 seeds, 1 failed, 9'; exit 1", "1 failed: 7"),
+        ("seeds", "claviger-sim run", "true", "wrote no result"),
+        ("seeds", "claviger-sim run", writes({"first": 1, "seeds": 124, "failed": []}), "124 seeds from 1"),
+        ("seeds", "claviger-sim run", writes({"seeds": 125}), "cannot be read"),
+        (
+            "seeds",
+            "claviger-sim run",
+            """echo '{"first": '$3', "seeds": '$5', "failed": [{"seed": 7, "violation": "I24"}]}' >"$result" """,
+            "(seed 7)",
+        ),
         ("seeds-2000", "make sim", "echo '2000 seeds, 0 failed, 9'", "not found equal"),
-        ("mutants", "claviger-sim mutants", "echo '1 of 2 bugs caught'; echo 'caught by nothing: 12 x'", "missed: 12"),
-        ("mutants", "claviger-sim mutants", "echo '2 of 2 bugs caught'; exit 2", "ended with status 2"),
-        ("mutants", "claviger-sim mutants", "echo '1 of 1 bugs caught'", "bugs 12 to 101: 1 of 1"),
+        ("mutants", "claviger-sim mutants", writes({"caught": [101], "slow": [], "missed": [12]}, 1), "missed: 12"),
+        ("mutants", "claviger-sim mutants", writes({"caught": [12, 101], "slow": [], "missed": []}, 2), "status 2"),
+        ("mutants", "claviger-sim mutants", writes({"caught": [12], "slow": [], "missed": []}), "not tried: 101"),
         ("fuzz", "make fuzz", "echo 'yaml  9  9  9  FAILED'; echo '2 decoders, 9 executions, 1 failures'", ": yaml"),
-        ("chaos-short", "claviger-chaos list", "true", "named no scenario"),
-        ("chaos-short", "claviger-chaos run", "true", "0 of 2"),
+        ("chaos-caches", "claviger-chaos run", "true", "wrote no result"),
+        ("chaos-caches", "claviger-chaos run", scenario("passed").replace("exit 0", "exit 1"), "status 1"),
+        (
+            "bench-cache",
+            "claviger-bench cache",
+            """echo '{"verdict": {"summary": "", "failures": [], "missedBounds": ["101 calls"]}}'""",
+            "101 calls",
+        ),
+        ("chart", "make test-kubernetes", "exit 2", "status 2"),
         ("packages", "make package", "true", "SHA256SUMS"),
         ("build", "clavigerd --version", "echo 'clavigerd 0.2.0 (unoptimized)'", "unoptimized"),
+        ("units", "make deps-interop", "true", "WireTests (no test ran)"),
+        ("promises", "make deps-interop", "true", "there are no parts"),
     ],
 )
 def test_what_was_not_shown_has_not_passed(project: Project, step: str, call: str, script: str, words: str) -> None:
@@ -187,13 +120,17 @@ def test_what_was_not_shown_has_not_passed(project: Project, step: str, call: st
     assert words in project.row(step)["figure"]
 
 
-def test_a_skipped_test_fails_its_step_with_the_remedy(project: Project) -> None:
-    project.write(
-        ".build/plan.json", json.dumps({"StorageTests.Log/needs()": "skip SKIPPED: no moto; make deps-interop"})
-    )
-    assert project.run("units,seeds") == 1
-    assert project.row("units")["figure"] == "0 passed, 1 failed, 0 skipped; remedy: make deps-interop"
-    assert project.row("seeds")["result"] == "passed"
+def test_a_bug_that_only_makes_a_run_slow_is_reported_apart(project: Project) -> None:
+    project.answer("claviger-sim mutants", writes({"caught": [12], "slow": [101], "missed": []}))
+    assert project.run("mutants") == 0
+    assert project.row("mutants")["figure"] == "1 bugs caught, 1 only slow, 0 missed; only slow: 101"
+
+
+def test_a_skipped_test_fails_its_part_with_the_remedy(project: Project) -> None:
+    project.plan_tests({"StorageTests.Log/needs()": "skip SKIPPED: no moto; make deps-interop"})
+    assert project.run("units,bench-cache", "--parts", "Storage|bench") == 1
+    assert "0 passed, 1 failed, 0 skipped; failed: StorageTests (remedy: make deps-interop)" in project.output
+    assert project.row("bench-cache")["result"] == "passed"
 
 
 def test_nothing_runs_after_a_failed_build(project: Project) -> None:
@@ -203,61 +140,99 @@ def test_nothing_runs_after_a_failed_build(project: Project) -> None:
     assert project.row("seeds")["result"] == "not run"
 
 
+def test_six_scenarios_have_their_bounds_and_the_full_set_plays_each_scenario_once(project: Project) -> None:
+    project.run("chaos-short")
+    calls = project.calls("claviger-chaos run")
+    assert [call.split()[2] for call in calls if call.endswith("--without-bounds")] == ["turnover"]
+    assert played(project) == sorted([*WITH_BOUNDS, "turnover"])
+    assert project.run("chaos-short,chaos-full", "--again") == 0
+    assert played(project) == sorted([*WITH_BOUNDS, "turnover", "restore"])
+    assert not any("--without-bounds" in call for call in project.calls("claviger-chaos run"))
+
+
 def test_only_the_scenarios_that_have_not_passed_are_played_again(project: Project) -> None:
-    project.answer("claviger-chaos run turnover", "echo 'FAIL: 0 of 1 scenarios, 1 runs'; exit 1")
-    project.answer("claviger-chaos run restore", "echo 'restore: skipped: it needs root'; exit 1")
+    project.answer("claviger-chaos run overload", scenario("failed", rows=[{"measure": "goodput", "passed": False}]))
+    project.answer("claviger-chaos run restore", scenario("skipped", skipped="it needs root"))
     assert project.run("chaos-full") == 1
-    assert project.row("chaos-full")["figure"] == "1 of 3 scenarios; failed: turnover; skipped (it needs root): restore"
-    project.answer("claviger-chaos run turnover", None)
+    failed = "failed: chaos overload (goodput), chaos restore (skipped: it needs root)"
+    assert project.row("chaos-full")["figure"] == f"6 of 8 scenarios; {failed}"
+    project.answer("claviger-chaos run overload", None)
     assert project.run("chaos-short") == 0
-    assert [call.split()[2] for call in project.calls("claviger-chaos run")] == ["turnover"]
-    project.run("chaos-short", "--again")
-    assert len(project.calls("claviger-chaos run")) == 2
+    assert played(project) == ["overload"]
+    assert project.row("chaos-short")["figure"].endswith("failed before on the same inputs: chaos overload")
 
 
 def test_only_the_groups_of_bugs_that_have_not_passed_are_tried_again(project: Project) -> None:
     project.seed_bugs(*range(1, 22))
-    project.answer("claviger-sim mutants", "echo '20 of 20 bugs caught'")
+    project.answer("claviger-sim mutants", writes({"caught": list(range(1, 21)), "slow": [], "missed": []}))
     assert project.run("mutants") == 1
-    tried = [call.split()[-1] for call in project.calls("claviger-sim mutants")]
-    assert tried == [",".join(map(str, range(1, 21))), "21,101"]
     project.answer("claviger-sim mutants", None)
     assert project.run("mutants") == 0
-    assert project.calls("claviger-sim mutants") == ["claviger-sim mutants --quick --only 21,101"]
-    assert project.row("mutants")["figure"] == "22 of 22 bugs caught"
+    assert [call.split()[4] for call in project.calls("claviger-sim mutants")] == ["21,101"]
+    assert "22 bugs caught" in project.row("mutants")["figure"]
 
 
-def test_an_interrupted_step_is_not_run_and_goes_on_where_it_was(project: Project) -> None:
-    project.answer("claviger-chaos run turnover", WAIT)
-    process = project.start_and_wait("chaos-short,fuzz")
+@needs_root
+def test_waiting_parts_overlap_in_networks_of_their_own_and_a_timed_one_runs_alone(project: Project) -> None:
+    # Each of the two listens on the same port, and ends only when the other has begun.
+    meeting = """
+import os, socket, time
+def test_meets():
+    with socket.create_server(("127.0.0.1", 7101)):
+        open(".build/begun-{0}", "w").close()
+        while not os.path.exists(".build/begun-{1}"):
+            time.sleep(0.02)
+    open(".build/ended-{0}", "w").close()
+"""
+    timed = """
+import pytest
+@pytest.mark.timed
+def test_alone():
+    assert os.path.exists(".build/ended-a") and os.path.exists(".build/ended-b")
+"""
+    project.write("Tests/Tools/test_a.py", timed + meeting.format("a", "b"))
+    project.write("Tests/Tools/test_b.py", meeting.format("b", "a"))
+    assert project.run("pytest") == 0
+    assert project.row("pytest")["figure"] == "3 of 3 parts; 3 passed, 0 failed, 0 skipped"
+
+
+def test_an_interrupted_part_is_not_run_and_the_next_run_goes_on_with_it(project: Project) -> None:
+    project.answer("claviger-chaos run overload", WAIT)
+    process = project.start_and_wait("verify", "--only", "chaos-short,fuzz", "--parts", "leader-kill|overload|fuzz")
     process.send_signal(signal.SIGINT)
-    process.communicate(timeout=60)
-    assert process.returncode == 130
+    assert project.finish(process) == 130
     assert not Path("/proc", (project.root / ".build/pid").read_text().strip()).exists()
     assert [project.row(step)["result"] for step in ("chaos-short", "fuzz")] == ["not run", "not run"]
-    project.answer("claviger-chaos run turnover", None)
-    assert project.run("chaos-short") == 0
-    assert len(project.calls("claviger-chaos run")) == 1
+    assert project.due("chaos-short", "--parts", "leader-kill|overload") == {"chaos overload"}
 
 
-def test_a_second_run_is_refused(project: Project) -> None:
+def test_a_second_run_is_refused_but_a_dry_run_is_not(project: Project) -> None:
     project.answer("make build-tests", WAIT)
-    first = project.start_and_wait("build")
+    first = project.start_and_wait("verify", "--only", "build")
     try:
         assert project.run("seeds") == 2
         assert "another run" in project.output
+        assert project.due("build") == {"build"}
     finally:
         first.terminate()
         first.communicate(timeout=60)
 
 
-@pytest.mark.parametrize("text", ['{"records": [', "[]", '{"records": [{"name": 1}]}'])
-def test_a_damaged_state_repeats_the_steps(project: Project, text: str) -> None:
-    project.write(".build/verify/state.json", text)
-    assert project.run("seeds") == 0
+@pytest.mark.parametrize("text", ['{"records": [', "[]", '{"records": [{"inputs": 1}]}'])
+def test_a_damaged_record_repeats_its_part(project: Project, text: str) -> None:
+    project.write(".build/verify/records/build.json", text)
+    assert project.run("build") == 0
     assert "damaged" in project.output
 
 
-def test_an_unknown_step_is_refused(project: Project) -> None:
-    assert project.run("seed") == 2
-    assert "choose among build, closures, units" in project.output
+@pytest.mark.parametrize(
+    ("arguments", "words"),
+    [
+        (["seed"], "choose among build, closures, units"),
+        (["seeds", "--parts", "nothing"], "no part matches 'nothing'"),
+        (["seeds", "--jobs", "0"], "whole number above 0"),
+    ],
+)
+def test_a_wrong_choice_is_refused(project: Project, arguments: list[str], words: str) -> None:
+    assert project.run(*arguments) == 2
+    assert words in project.output

@@ -9,8 +9,8 @@ from pathlib import Path
 
 import pytest
 
+from verify.context import PartFailed
 from verify.packages import check_image, summed_files
-from verify.step import StepFailed
 
 PROGRAMS = {name: name.encode() for name in ("claviger", "clavigerd", "claviger-kms-plugin")}
 DIGESTS = {name: hashlib.sha256(data).hexdigest() for name, data in PROGRAMS.items()}
@@ -46,19 +46,19 @@ def test_an_image_with_the_programs_of_the_packages_passes(tmp_path: Path) -> No
 
 
 def test_an_image_with_another_program_fails(tmp_path: Path) -> None:
-    with pytest.raises(StepFailed, match="lacks the clavigerd"):
+    with pytest.raises(PartFailed, match="lacks the clavigerd"):
         check_image(image(tmp_path, {**PROGRAMS, "clavigerd": b"older"}), DIGESTS)
 
 
 def test_an_image_with_a_damaged_blob_fails(tmp_path: Path) -> None:
     path = image(tmp_path, PROGRAMS)
     path.write_bytes(path.read_bytes().replace(b"linux", b"minix"))
-    with pytest.raises(StepFailed, match="has other bytes"):
+    with pytest.raises(PartFailed, match="has other bytes"):
         check_image(path, DIGESTS)
 
 
 def test_a_file_with_another_sum_fails(tmp_path: Path) -> None:
     (tmp_path / "a.deb").write_bytes(b"other")
     (tmp_path / "SHA256SUMS").write_text(f"{DIGESTS['claviger']}  a.deb\n")
-    with pytest.raises(StepFailed, match="does not have the sum"):
+    with pytest.raises(PartFailed, match="does not have the sum"):
         summed_files(tmp_path)

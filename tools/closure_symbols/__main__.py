@@ -23,11 +23,12 @@ def _finding(source: Path, offsets: list[int]) -> str:
 def main() -> int:
     parser = argparse.ArgumentParser(prog="closure_symbols", description=__doc__, allow_abbrev=False)
     parser.add_argument("build", type=Path, help="the folder of a build with tests, such as .build/debug")
+    parser.add_argument("--module", help="search only this test module")
     arguments = parser.parse_args()
     closure_count = 0
     collision_count = 0
     try:
-        for module in modules_of_tests(arguments.build):
+        for module in modules_of_tests(arguments.build, only=arguments.module):
             for source, tree in module.trees():
                 closures = Closures()
                 closures.collect(tree)

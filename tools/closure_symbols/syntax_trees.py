@@ -38,7 +38,7 @@ class Module:
                 yield Path(source), json.loads(dump.read_text(errors="replace"))
 
 
-def modules_of_tests(build: Path) -> list[Module]:
+def modules_of_tests(build: Path, only: str | None = None) -> list[Module]:
     description = build / "description.json"
     if not description.is_file():
         raise Unreadable(f"there is no build in {build}; build the tests first")
@@ -46,11 +46,11 @@ def modules_of_tests(build: Path) -> list[Module]:
     for entry in json.loads(description.read_text())["swiftCommands"].values():
         name = entry["moduleName"]
         is_generated = all(".derived/" in source for source in entry["sources"])
-        if name.endswith("Tests") and not is_generated:
+        if name.endswith("Tests") and not is_generated and only in (None, name):
             command = [entry["executable"], "-module-name", name, "-I", entry["importPath"]]
             modules.append(Module(name, command + _kept(entry["otherArguments"]), entry["sources"]))
     if not modules:
-        raise Unreadable(f"the build in {build} has no tests; build them first")
+        raise Unreadable(f"the build in {build} has no {only or 'tests'}; build them first")
     return sorted(modules, key=lambda module: module.name)
 
 

@@ -4,19 +4,20 @@ import argparse
 import os
 import sys
 import time
+from collections.abc import Iterator, Sequence
 from pathlib import Path
 
 from test_runner import options
+from test_runner.overlap import run_overlapping
 from test_runner.processes import Supervisor, duration
 from test_runner.report import account
 from test_runner.results import Result, Verdict, closing_line
 from test_runner.skips import ALLOWED_SKIPS, is_ci, read_allowed_skips, refuse_skip
-from test_runner.stage_run import SWIFT_TESTS, Settings, run_stage
-from test_runner.stages import LONG_STAGES, STAGES, SwiftStage
+from test_runner.stage_run import CANCELLED_SECONDS, SWIFT_TESTS, Settings, run_stage
+from test_runner.stages import LONG_STAGES, STAGES, Stage, SwiftStage
 
 _LOGS = Path(".build/test-logs")
 _KEPT_LOGS = 30
-_GRACE_SECONDS = 10
 _USAGE_ERROR = 2
 
 
@@ -33,11 +34,11 @@ def _parser() -> argparse.ArgumentParser:
     )
     parser.add_argument("--only", type=options.names_among(names), metavar="STAGE,...", help=", ".join(names))
     parser.add_argument("--strict", action="store_true", help="fail for skips that are not allowed, as with CI set")
-    parser.add_argument("--limit", type=options.seconds, metavar="SECONDS", help="another time limit for each stage")
+    parser.add_argument("--limit", type=options.time_limit, metavar="SECONDS", help="another time limit for each stage")
     parser.add_argument(
         "--cancelled",
-        type=options.seconds,
-        default=120,
+        type=options.time_limit,
+        default=CANCELLED_SECONDS,
         metavar="SECONDS",
         help="end a stage when a test still runs so long after its own time limit (default: %(default)s)",
     )
@@ -55,6 +56,7 @@ def _parser() -> argparse.ArgumentParser:
         default=1,
         help="how many files of Python tests run at a time (default: %(default)s)",
     )
+    parser.add_argument("--overlap", action="store_true", help="run the Swift stages side by side, since most wait")
     return parser
 
 
@@ -66,6 +68,23 @@ def _new_log() -> Path:
     log = _LOGS / f"{time.strftime('%Y%m%d-%H%M%S', time.gmtime())}-{os.getpid()}.log"
     log.touch()
     return log
+
+
+def _run_stages(
+    stages: Sequence[Stage], settings: Settings, supervisor: Supervisor, overlap: bool
+) -> Iterator[tuple[list[Result], float]]:
+    """Yields the results and the seconds of each stage, below its heading."""
+    together = [stage for stage in stages if overlap and isinstance(stage, SwiftStage)]
+    if together:
+        print(f"These stages run side by side: {', '.join(stage.name for stage in together)}", flush=True)
+    for ended, results, seconds in run_overlapping(together, settings, supervisor):
+        print(f"== {ended.name}")
+        yield results, seconds
+    for stage in stages:
+        if stage not in together and not supervisor.stop_signal:
+            print(f"== {stage.name}", flush=True)
+            began = time.monotonic()
+            yield run_stage(stage, settings, supervisor), time.monotonic() - began
 
 
 def main() -> int:
@@ -92,19 +111,14 @@ def main() -> int:
         federations=arguments.federations,
         python_files=arguments.python_files,
     )
-    supervisor = Supervisor(grace_seconds=_GRACE_SECONDS)
+    supervisor = Supervisor()
 
     print(f"Testing {settings.build}, with the log in {settings.log}")
     results: list[Result] = []
-    for stage in stages:
-        if supervisor.stop_signal:
-            break
-        print(f"== {stage.name}", flush=True)
-        began = time.monotonic()
-        found = run_stage(stage, settings, supervisor)
+    for found, seconds in _run_stages(stages, settings, supervisor, arguments.overlap):
         if is_strict:
             found = [refuse_skip(result, allowed) for result in found]
-        print(f"   {closing_line(found) if found else 'no test matches'} in {duration(time.monotonic() - began)}")
+        print(f"   {closing_line(found) if found else 'no test matches'} in {duration(seconds)}", flush=True)
         results += found
 
     has_failure = any(result.verdict is Verdict.FAILED for result in results)

@@ -1,6 +1,7 @@
 """Kinds of values on the command line."""
 
 import argparse
+import math
 import re
 from collections.abc import Callable, Sequence
 
@@ -27,8 +28,14 @@ def regular_expression(text: str) -> str:
     return text
 
 
-def seconds(text: str) -> float:
+def time_limit(text: str) -> float:
     value = float(text)
-    if not value > 0:
-        raise argparse.ArgumentTypeError(f"'{text}' is no time limit; give a number of seconds above 0")
+    if not 0 < value < math.inf:
+        raise argparse.ArgumentTypeError(f"'{text}' is no time limit; give a number above 0")
     return value
+
+
+def count(text: str) -> int:
+    if not text.isdecimal() or int(text) < 1:
+        raise argparse.ArgumentTypeError(f"'{text}' is no count; give a whole number above 0")
+    return int(text)

@@ -11,9 +11,13 @@ from dataclasses import dataclass
 from pathlib import Path
 from types import FrameType
 
+LOW_PRIORITY = 15
+
+# A command that is asked to stop has so long to remove its folders and network namespaces.
+_GRACE_SECONDS = 20
 _PR_SET_PDEATHSIG = 1
 _PR_SET_CHILD_SUBREAPER = 36
-_POLL_SECONDS = 0.02
+_POLL_SECONDS = 0.05
 _KILL_SECONDS = 5
 
 
@@ -44,24 +48,34 @@ def duration(seconds: float) -> str:
     return f"{minutes} min {rest:02} s"
 
 
+class StopSignals:
+    """Takes over this process's signals to stop."""
+
+    def __init__(self) -> None:
+        # The signal that asked this process to stop, or 0.
+        self.received = 0
+        for number in (signal.SIGINT, signal.SIGTERM):
+            signal.signal(number, self._note)
+        # Under nohup the run shall outlive its terminal.
+        if signal.getsignal(signal.SIGHUP) != signal.SIG_IGN:
+            signal.signal(signal.SIGHUP, self._note)
+
+    def _note(self, number: int, _frame: FrameType | None) -> None:
+        # An exception from here could break off the cleaning up, as after a second Ctrl-C.
+        self.received = number
+
+
 class Supervisor:
     """Takes over this process's children and its signals to stop. A program has one, and starts nothing beside it."""
 
-    def __init__(self, grace_seconds: float) -> None:
-        self._grace_seconds = grace_seconds
-        # The signal that asked this process to stop, or 0.
-        self.stop_signal = 0
-        for number in (signal.SIGINT, signal.SIGTERM):
-            signal.signal(number, self._note_signal)
-        # Under nohup the run shall outlive its terminal.
-        if signal.getsignal(signal.SIGHUP) != signal.SIG_IGN:
-            signal.signal(signal.SIGHUP, self._note_signal)
+    def __init__(self) -> None:
+        self._signals = StopSignals()
         # Nodes detach from whoever started them. As their reaper this process can still find them.
         ctypes.CDLL(None).prctl(_PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0)
 
-    def _note_signal(self, number: int, _frame: FrameType | None) -> None:
-        # An exception from here could break off the cleaning up, as after a second Ctrl-C.
-        self.stop_signal = number
+    @property
+    def stop_signal(self) -> int:
+        return self._signals.received
 
     def run(
         self,
@@ -86,7 +100,7 @@ class Supervisor:
                     stderr=output,
                     env={**os.environ, **environment},
                     start_new_session=True,
-                    preexec_fn=_end_with_parent,
+                    preexec_fn=_prepare_child,
                 )
             except OSError as error:
                 output.write(f"{command[0]} cannot be started: {error.strerror}\n".encode())
@@ -105,7 +119,7 @@ class Supervisor:
 
     def _end_all(self, process: "subprocess.Popen[bytes]") -> None:
         # The group is asked first, so that it can remove its folders and network namespaces.
-        deadline = time.monotonic() + self._grace_seconds
+        deadline = time.monotonic() + _GRACE_SECONDS
         is_group_alive = process.returncode is None and _signal_group(process.pid, signal.SIGTERM)
         while is_group_alive and time.monotonic() < deadline:
             time.sleep(_POLL_SECONDS)
@@ -120,7 +134,15 @@ class Supervisor:
             time.sleep(_POLL_SECONDS)
 
 
-def _end_with_parent() -> None:
+def _prepare_child() -> None:
+    end_with_parent()
+    # Linux can share the processor between sessions first. A new session then needs its own niceness.
+    if niceness := os.nice(0):
+        with contextlib.suppress(OSError):
+            Path("/proc/self/autogroup").write_text(str(niceness))
+
+
+def end_with_parent() -> None:
     """Runs in the child. After a SIGKILL of the supervisor, the next run must not find this command still at work."""
     ctypes.CDLL(None).prctl(_PR_SET_PDEATHSIG, signal.SIGTERM, 0, 0, 0)
 

@@ -17,6 +17,7 @@ from test_runner.swift_events import STREAM_VERSION, SwiftEvents
 
 SWIFT_TESTS = "clavigerPackageTests.xctest"
 PYTHON = ".build/python/bin/python"
+CANCELLED_SECONDS = 120
 TOOLS = Path(__file__).resolve().parent.parent
 
 _SWIFT_FOUND_NO_TESTS = 69
@@ -35,11 +36,11 @@ class Settings:
     # Without a limit here, each stage has its own.
     limit_seconds: float | None
     # A test that has exceeded its own time limit may clean up for so long.
-    cancelled_seconds: float
+    cancelled_seconds: float = CANCELLED_SECONDS
     # So many Swift tests that start a federation run at a time.
-    federations: int
+    federations: int = 1
     # So many files of Python tests run at a time, each with its own federations.
-    python_files: int
+    python_files: int = 1
 
 
 def run_stage(stage: Stage, settings: Settings, supervisor: Supervisor) -> list[Result]:
@@ -111,7 +112,7 @@ def _swift_command(stage: SwiftStage, settings: Settings, events: Path) -> list[
 
 def _pytest_command(stage: PytestStage, settings: Settings, events: Path) -> list[str]:
     command = [PYTHON, "-m", "pytest", *stage.folders, "--verbose", "--rootdir=.", "--continue-on-collection-errors"]
-    command += [f"--ignore={folder}" for folder in stage.ignored]
+    command += [*stage.options, *(f"--ignore={folder}" for folder in stage.ignored)]
     command += ["-p", "test_runner.pytest_plugin", f"--runner-events={events}", f"--runner-filter={settings.filter}"]
     if settings.python_files > 1:
         command += [f"--numprocesses={settings.python_files}", "--dist=loadfile", "--max-worker-restart=0"]

@@ -1,5 +1,6 @@
 """The stages of a test run, in their order."""
 
+import re
 from dataclasses import dataclass
 
 # These targets compute for minutes without a pause. They would keep every thread of the pool from tests that wait.
@@ -8,11 +9,8 @@ COMPUTING = ("SimulationTests", "RaftTests", "KeyCryptoTests")
 LONG_COMPUTATIONS = (
     r"SimulationTests\.KeyHistoryTests/mutations\(\)",
     r"SimulationTests\.LinearizabilityTests/long\(withRevisions:\)",
-    r"SimulationTests\.LineageTests/`partners come to rest [^/]*",
-    r"SimulationTests\.PartnershipTests/`(?:after a wipe|the owner removes|the partners)[^/]*",
     r"SimulationTests\.ReplayTests/sameRun\(seed:\)",
-    r"SimulationTests\.SimulatedFederationTests/(?:abandonedWrap|forgetful|rareEvents|rivalRedo)\(\)",
-    r"SimulationTests\.SimulatedFederationTests/staysMendedUnderAllFaults\(seed:\)",
+    r"SimulationTests\.SimulatedFederationTests/(?:forgetful|rareEvents)\(\)",
 )
 # These targets hold real connections to deadlines. They run one test after another, so that none starves the others.
 TIMED = (
@@ -31,7 +29,6 @@ TIMED = (
 # each blocks a thread of the pool while it waits for a child, and a test's time limit includes its wait for a thread.
 SPAWNING = ("IdentityTests", "LocalDeploymentTests", "ChaosTests", "ObjectStorageTests", "SealingTests")
 # This target starts a federation for nearly every test. One runs at a time, because unoptimized nodes need both cores.
-# Optimized nodes mostly wait, so `make verify` asks for two.
 FEDERATIONS = ("IntegrationTests",)
 # These suites of that target take half a minute or more each, or put nodes under a load that the unoptimized programs
 # cannot carry on slow cores. `make verify` runs them, and so does a filter that names them.
@@ -66,7 +63,7 @@ LONG_SUITES += (
     r"IntegrationTests\.KeyClientTests/partner\(\)",
     r"IntegrationTests\.OperatingTests/released\(release:\)",
     r"IntegrationTests\.ReleasedProgramsTests/releasedNodes\(release:\)",
-    r"IntegrationTests\.StoredFederationTests/secondRelease\(\)",
+    r"IntegrationTests\.StoredFederationTests/(?:second|third)ReleaseInFull\(\)",
 )
 
 
@@ -78,6 +75,8 @@ class SwiftStage:
     excluded: str
     is_parallel: bool
     starts_federations: bool = False
+    # Beside other stages, such a stage gets only the time that they leave.
+    only_computes: bool = False
     limit_seconds: float = 1800
 
 
@@ -88,6 +87,7 @@ class PytestStage:
     name: str
     folders: tuple[str, ...]
     ignored: tuple[str, ...] = ()
+    options: tuple[str, ...] = ()
     limit_seconds: float = 1800
 
 
@@ -108,12 +108,15 @@ def _outside(names: tuple[str, ...]) -> str:
     return rf"^(?!(?:{'|'.join(names)}){_NAME_END}{''.join(suites)})"
 
 
-LONG_COMPUTING_STAGE = SwiftStage("computing-long", excluded=_outside(LONG_COMPUTATIONS), is_parallel=True)
+LONG_COMPUTING_STAGE = SwiftStage(
+    "computing-long", excluded=_outside(LONG_COMPUTATIONS), is_parallel=True, only_computes=True
+)
 LONG_STAGE = SwiftStage(
     "integration-long", excluded=_outside(LONG_SUITES), is_parallel=False, starts_federations=True, limit_seconds=3600
 )
 _LONG_FOLDER = "Tests/EndToEnd/long"
 LONG_PYTEST_STAGE = PytestStage("pytest-long", folders=(_LONG_FOLDER,), limit_seconds=3600)
+PROMISES_STAGE = PytestStage("promises", folders=("Tests/EndToEnd/promises",))
 # The tests in these folders need gigabytes of foreign clients.
 _AWS_FOLDER = "Tests/EndToEnd/aws_clients"
 AWS_STAGE = PytestStage("aws-clients", folders=(_AWS_FOLDER,))
@@ -131,6 +134,7 @@ LONG_STAGES = (
     LONG_COMPUTING_STAGE,
     LONG_STAGE,
     LONG_PYTEST_STAGE,
+    PROMISES_STAGE,
     AWS_STAGE,
     VAULT_STAGE,
     KUBERNETES_STAGE,
@@ -142,7 +146,12 @@ LONG_STAGES = (
 # A stage is defined by what it leaves out. A second --filter would add to the user's filter instead of narrowing it.
 STAGES: tuple[Stage, ...] = (
     SwiftStage("units", excluded=_inside(COMPUTING + TIMED + SPAWNING + FEDERATIONS), is_parallel=True),
-    SwiftStage("computing", excluded=f"{_outside(COMPUTING)}|{_inside(LONG_COMPUTATIONS)}", is_parallel=True),
+    SwiftStage(
+        "computing",
+        excluded=f"{_outside(COMPUTING)}|{_inside(LONG_COMPUTATIONS)}",
+        is_parallel=True,
+        only_computes=True,
+    ),
     LONG_COMPUTING_STAGE,
     SwiftStage("timed", excluded=_outside(TIMED), is_parallel=False),
     SwiftStage("spawning", excluded=_outside(SPAWNING), is_parallel=False),
@@ -159,6 +168,7 @@ STAGES: tuple[Stage, ...] = (
         ignored=tuple(folder for stage in LONG_STAGES if isinstance(stage, PytestStage) for folder in stage.folders),
     ),
     LONG_PYTEST_STAGE,
+    PROMISES_STAGE,
     AWS_STAGE,
     VAULT_STAGE,
     KUBERNETES_STAGE,
@@ -166,3 +176,31 @@ STAGES: tuple[Stage, ...] = (
     KMIP_STAGE,
     DATABASES_STAGE,
 )
+
+
+def stages_of_target(target: str) -> tuple[str, ...]:
+    """Returns the names of the stages that can have tests of a Swift target, the quick one first."""
+    if target in COMPUTING:
+        return ("computing", LONG_COMPUTING_STAGE.name)
+    if target in FEDERATIONS:
+        return ("integration", LONG_STAGE.name)
+    return ("timed",) if target in TIMED else ("spawning",) if target in SPAWNING else ("units",)
+
+
+def stages_of_suite(target: str, suite: str) -> tuple[str, ...]:
+    """Returns those stages of the target that have tests of the suite."""
+    names = stages_of_target(target)
+    own = [
+        test for test in LONG_COMPUTATIONS + LONG_SUITES if re.fullmatch(test.partition("/")[0], f"{target}.{suite}")
+    ]
+    if not own:
+        return names[:1]
+    return names if all("/" in test for test in own) else names[1:]
+
+
+def stage_of_python_file(path: str) -> str | None:
+    def is_inside(folders: tuple[str, ...]) -> bool:
+        return any(f"{path}/".startswith(f"{folder}/") for folder in folders)
+
+    python_stages = (stage for stage in STAGES if isinstance(stage, PytestStage))
+    return next((it.name for it in python_stages if is_inside(it.folders) and not is_inside(it.ignored)), None)

@@ -1,43 +1,28 @@
-"""Plays a set of chaos scenarios one by one, so that an interrupted set goes on where it was."""
+"""The check of one chaos scenario."""
 
-from collections.abc import Sequence
-from functools import partial
+from collections.abc import Iterator, Mapping
+from typing import Any
 
-from test_runner.processes import duration
-from verify.state import FOLDER
-from verify.step import BUILD, Context, StepFailed
-
-_PROGRAM = BUILD / "claviger-chaos"
+from verify.context import Context, Figure, PartFailed
+from verify.folders import BUILD, FOLDER
 
 
-def play(context: Context, set_name: str) -> str:
-    listing = context.succeed([_PROGRAM, "list", "--set", set_name])
-    names = [line.split()[0] for line in listing.text.splitlines() if line.strip()]
-    if not names:
-        raise StepFailed(f"`{listing.command}` named no scenario")
-    return play_named(context, names)
+def play(context: Context, name: str, with_bounds: bool) -> Figure:
+    folder = FOLDER / "chaos" / (name if with_bounds else f"{name}-without-bounds")
+    report = folder / "report.json"
+    # The report of an earlier run must not speak for this one.
+    report.unlink(missing_ok=True)
+    options = ["--report", str(folder), "--commit", context.commit, *([] if with_bounds else ["--without-bounds"])]
+    output = context.run([BUILD / "claviger-chaos", "run", name, *options])
+    [scenario] = output.result(report)["scenarios"]
+    if scenario["verdict"] == "skipped":
+        raise PartFailed(f"skipped: {scenario['skipped']}")
+    troubles = ", ".join(dict.fromkeys(_troubles(scenario)))
+    return output.conclude(Figure(troubles), is_good=scenario["verdict"] == "passed")
 
 
-def play_named(context: Context, names: Sequence[str]) -> str:
-    troubles: dict[str, list[str]] = {}
-    for number, name in enumerate(names, start=1):
-        if context.recall_part(name):
-            continue
-        record = context.run_part(name, partial(_play_one, context, name))
-        print(f"   [{number}/{len(names)}] {name}: {record.figure}, {duration(record.seconds)}", flush=True)
-        if not record.has_passed:
-            troubles.setdefault(record.figure, []).append(name)
-    passed = len(names) - sum(len(troubled) for troubled in troubles.values())
-    figure = f"{passed} of {len(names)} scenarios"
-    if troubles:
-        raise StepFailed("; ".join([figure, *(f"{how}: {', '.join(which)}" for how, which in troubles.items())]))
-    return figure
-
-
-def _play_one(context: Context, name: str) -> str:
-    report = FOLDER / "chaos" / name
-    output = context.run([_PROGRAM, "run", name, "--report", report, "--commit", context.sources.commit])
-    if output.ending.is_success and output.last("PASS: 1 of 1 scenarios, "):
-        return "passed"
-    skip = output.last(r"\S+: skipped: (.*)")
-    raise StepFailed(f"skipped ({skip[1]})" if skip else "failed")
+def _troubles(scenario: Mapping[str, Any]) -> Iterator[str]:
+    for run in scenario["runs"]:
+        yield from (finding["kind"] for finding in run["findings"])
+        yield from ("mishap" for _ in run["mishaps"])
+    yield from (row["measure"] for row in scenario["rows"] if row.get("passed") is False)

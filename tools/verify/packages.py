@@ -1,18 +1,22 @@
-"""Makes the packages, and checks them as far as that goes without root."""
+"""Makes the packages, checks their contents, and installs them."""
 
 import ctypes
 import gzip
 import hashlib
 import io
 import json
+import os
+import re
 import tarfile
 import tempfile
 import zlib
 from pathlib import Path
 
-from verify.checks import DIST
-from verify.step import Context, StepFailed
+from verify.context import Context, Figure, PartFailed
+from verify.folders import DIST
 
+# The programs are those of the step `build`.
+_MAKE_PACKAGES = ("make", "--assume-old=programs", "package", f"DIST={DIST}")
 _PROGRAMS = {
     "claviger-node": ("clavigerd",),
     "claviger-kms-plugin": ("claviger-kms-plugin",),
@@ -24,10 +28,10 @@ _IMAGE_PROGRAMS = ("claviger", "clavigerd", "claviger-kms-plugin")
 _DATABASE_IMAGE_PROGRAMS = ("claviger", "claviger-database")
 
 
-def packages(context: Context) -> str:
+def packages(context: Context) -> Figure:
     # Without its sums, nothing that an earlier run left can be taken for this run's.
     (DIST / "SHA256SUMS").unlink(missing_ok=True)
-    context.succeed(["make", "package", f"DIST={DIST}"])
+    context.succeed(_MAKE_PACKAGES)
     files = summed_files(DIST)
     digests: dict[str, str] = {}
     for package, programs in _PROGRAMS.items():
@@ -35,7 +39,22 @@ def packages(context: Context) -> str:
     check_image(_only(files, "claviger_*.oci.tar"), digests)
     check_image(_only(files, "claviger-database_*.oci.tar"), digests, _DATABASE_IMAGE_PROGRAMS)
     megabytes = round(sum(file.stat().st_size for file in files) / 1e6)
-    return f"{len(_PROGRAMS)} packages and two images, {megabytes} MB; sums agree, {len(digests)} programs start"
+    made = f"{len(_PROGRAMS)} packages and two images, {megabytes} MB"
+    return Figure(f"{made}; sums agree, {len(digests)} programs start")
+
+
+def installation(context: Context) -> Figure:
+    if os.geteuid() != 0:
+        raise PartFailed("it needs root; run `make verify-all` as root")
+    # The packages in the folder may be of other sources, even where their step has passed.
+    context.succeed(_MAKE_PACKAGES)
+    output = context.run(["make", "test-package", f"DIST={DIST}"])
+    passes = re.findall(r"^PASS ", output.text, re.MULTILINE)
+    figure = f"{len(passes)} checks passed"
+    if failure := output.last(r"FAIL (.*)"):
+        raise PartFailed(f"{figure}; failed: {failure[1]}")
+    output.require("PASS the installed packages run claviger demo")
+    return output.conclude(Figure(figure), is_good=True)
 
 
 def summed_files(folder: Path) -> list[Path]:
@@ -43,7 +62,7 @@ def summed_files(folder: Path) -> list[Path]:
     for line in (folder / "SHA256SUMS").read_text().splitlines():
         digest, _, name = line.partition("  ")
         if _sha256((folder / name).read_bytes()) != digest:
-            raise StepFailed(f"{name} does not have the sum in SHA256SUMS")
+            raise PartFailed(f"{name} does not have the sum in SHA256SUMS")
         files.append(folder / name)
     return files
 
@@ -51,13 +70,13 @@ def summed_files(folder: Path) -> list[Path]:
 def _only(files: list[Path], pattern: str) -> Path:
     matches = [file for file in files if file.match(pattern)]
     if len(matches) != 1:
-        raise StepFailed(f"SHA256SUMS names {len(matches)} files like {pattern}, not one")
+        raise PartFailed(f"SHA256SUMS names {len(matches)} files like {pattern}, not one")
     return matches[0]
 
 
 def _check_package(context: Context, package: Path, programs: tuple[str, ...]) -> dict[str, str]:
     """Unpacks a package and starts its programs. Returns their digests by name."""
-    with tempfile.TemporaryDirectory(dir=context.log.parent) as folder:
+    with tempfile.TemporaryDirectory(dir=context.scratch) as folder:
         root = Path(folder, "root")
         context.succeed(["dpkg-deb", "--raw-extract", package, root])
         context.succeed(["env", f"--chdir={root}", "md5sum", "--quiet", "--check", "DEBIAN/md5sums"])
@@ -67,9 +86,9 @@ def _check_package(context: Context, package: Path, programs: tuple[str, ...]) -
         for program in programs:
             line = context.succeed([root / "usr/bin" / program, "--version"]).text.strip()
             if line.split()[:2] != [program, release] or "unoptimized" in line:
-                raise StepFailed(f"{package.name} has '{line}', not the optimized {program} {release}")
+                raise PartFailed(f"{package.name} has '{line}', not the optimized {program} {release}")
             if not list(root.glob(f"usr/share/man/man?/{program}.?.gz")):
-                raise StepFailed(f"{package.name} has no manual page for {program}")
+                raise PartFailed(f"{package.name} has no manual page for {program}")
         if package.name.startswith("claviger-pkcs11_"):
             _check_module(root)
         return {program: _sha256((root / "usr/bin" / program).read_bytes()) for program in programs}
@@ -80,7 +99,7 @@ def _check_module(root: Path) -> None:
     name = (root / "usr/share/p11-kit/modules/claviger.module").read_text().rpartition("module:")[2].strip()
     libraries = list(root.glob(f"usr/lib/*/pkcs11/{name}"))
     if len(libraries) != 1 or not hasattr(ctypes.CDLL(str(libraries[0])), "C_GetFunctionList"):
-        raise StepFailed(f"claviger-pkcs11 registers {name}, and does not have that module")
+        raise PartFailed(f"claviger-pkcs11 registers {name}, and does not have that module")
 
 
 def check_image(image: Path, digests: dict[str, str], programs: tuple[str, ...] = _IMAGE_PROGRAMS) -> None:
@@ -96,10 +115,10 @@ def check_image(image: Path, digests: dict[str, str], programs: tuple[str, ...] 
                     present = [name for name in programs if f"usr/bin/{name}" in files.getnames()]
                     found |= {name: _sha256(_member(files, f"usr/bin/{name}")) for name in present}
     except (tarfile.TarError, zlib.error, EOFError, LookupError, ValueError) as error:
-        raise StepFailed(f"{image.name} cannot be read: {error}") from error
+        raise PartFailed(f"{image.name} cannot be read: {error}") from error
     for program in programs:
         if found.get(program) != digests[program]:
-            raise StepFailed(f"{image.name} lacks the {program} of the packages")
+            raise PartFailed(f"{image.name} lacks the {program} of the packages")
 
 
 def _blob(layout: tarfile.TarFile, digest: str) -> bytes:

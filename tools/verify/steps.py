@@ -1,68 +1,88 @@
-"""The steps of a proof, in their order. Another judge is one more entry, with a check like those in `checks`."""
+"""The steps of a proof, in the order of the table. Another judge is one more entry."""
 
+import re
+from dataclasses import replace
 from functools import partial
 
-from verify import chaos, checks
-from verify.mutants import seeded_bugs
-from verify.packages import packages
-from verify.sources import Scope
-from verify.step import Step
+from test_runner.stage_run import PYTHON, SWIFT_TESTS
+from test_runner.stages import STAGES
+from verify import benchmarks, checks, packages, scenarios, simulated, simulation, suites
+from verify.folders import BUILD
+from verify.inputs import BUILD_TARGET, Inputs
+from verify.part import Pace, Part, Step
 
-CODE = Scope.CODE
-# These steps read Markdown pages, so an edit of a page repeats them.
-PAGES_TOO = Scope.EVERYTHING
+BUILD_PART = "build"
 
-_CLIENTS = ("deps-interop",)
-_RELEASES = ("deps-interop", "released")
-_KEY_SERVICES = (*_RELEASES, "deps-key-services")
-_CHAOS = ("deps-chaos", "released")
-# The short set has no time left for these.
-_CLOUD_SCENARIOS = partial(chaos.play_named, names=("cloud-loss", "kms-away", "audit-rpo", "drill-hard"))
-_NON_VOTER_SCENARIOS = partial(chaos.play_named, names=("non-voters-lost",))
-_CACHE_SCENARIOS = partial(chaos.play_named, names=("cache-churn",))
-_PARTNER_SCENARIOS = partial(chaos.play_named, names=("partner-destruction", "partner-cut"))
 
-BUILD_STEP = Step("build", checks.build, CODE, limit_minutes=240)
+def _build(inputs: Inputs) -> list[Part]:
+    check = partial(checks.build, target=BUILD_TARGET, tests=SWIFT_TESTS)
+    modules = tuple(inputs.package.targets)
+    return [Part(BUILD_PART, check, Pace.ALONE, modules=modules, is_watched=False, limit_minutes=240)]
+
+
+def _closures(inputs: Inputs) -> list[Part]:
+    return [
+        Part(f"closures of {name}", partial(checks.closures, module=name), Pace.COMPUTING, modules=(name,))
+        for name, target in inputs.package.targets.items()
+        if target.is_test
+    ]
+
+
+def _single(part: Part) -> Step:
+    return Step(part.name, lambda _: [part])
+
+
+def _make(name: str, target: str, needs: str) -> Step:
+    return _single(Part(name, partial(checks.make, target=target), needs=(needs,)))
+
+
+def _benchmark(name: str, pace: Pace, command: list[str], needs: tuple[str, ...] = ()) -> Step:
+    return _single(Part(name, partial(benchmarks.benchmark, command=command), pace, needs, limit_minutes=30))
+
+
+def _chaos(name: str, *names: str) -> Step:
+    return Step(name, partial(scenarios.named, names=names), unit="scenarios")
+
+
+_BENCH = str(BUILD / "claviger-bench")
+_LEASES = [PYTHON, "Tests/EndToEnd/databases/bench_leases.py"]
+_COSTS = [PYTHON, "-m", "call_costs", str(BUILD), "--profiles", ".build/call-costs"]
 
 STEPS: tuple[Step, ...] = (
-    BUILD_STEP,
-    Step("closures", checks.closures, CODE),
-    Step("units", partial(checks.tests, stage="units"), PAGES_TOO, needs=_CLIENTS),
-    Step("computing", partial(checks.tests, stage="computing"), CODE),
-    Step("computing-long", partial(checks.tests, stage="computing-long"), CODE),
-    Step("timed", partial(checks.tests, stage="timed"), PAGES_TOO, needs=_CLIENTS),
-    Step("spawning", partial(checks.tests, stage="spawning"), CODE, needs=_RELEASES),
-    Step("integration", partial(checks.tests, stage="integration"), PAGES_TOO, needs=_RELEASES),
-    Step("integration-long", partial(checks.tests, stage="integration-long"), PAGES_TOO, needs=_RELEASES),
-    Step("pytest", partial(checks.tests, stage="pytest"), PAGES_TOO, needs=_RELEASES),
-    Step("pytest-long", partial(checks.tests, stage="pytest-long"), PAGES_TOO, needs=_KEY_SERVICES),
-    Step("aws-clients", partial(checks.tests, stage="aws-clients"), PAGES_TOO, needs=("deps-aws",)),
-    Step("vault-clients", partial(checks.tests, stage="vault-clients"), PAGES_TOO, needs=("deps-vault",)),
-    Step("kubernetes", partial(checks.tests, stage="kubernetes"), PAGES_TOO, needs=("deps-kubernetes",)),
-    Step("pkcs11-clients", partial(checks.tests, stage="pkcs11-clients"), PAGES_TOO, needs=("deps-pkcs11",)),
-    Step("kmip-clients", partial(checks.tests, stage="kmip-clients"), PAGES_TOO, needs=("deps-kmip",)),
-    Step("databases", partial(checks.tests, stage="databases"), PAGES_TOO, needs=("deps-databases",)),
-    Step("bench-leases", checks.lease_ends, PAGES_TOO, limit_minutes=20, needs=("deps-databases",)),
-    Step("bench-costs", checks.call_costs, CODE, limit_minutes=20, needs=("deps-costs",)),
-    Step("bench-audit", checks.audit_search, CODE, limit_minutes=20),
-    Step("bench-balance", checks.balance, CODE, limit_minutes=20),
-    Step("bench-cache", checks.cache, CODE, limit_minutes=20),
-    Step("seeds", partial(checks.new_seeds, count=500), CODE),
-    Step("chaos-short", partial(chaos.play, set_name="short"), CODE, limit_minutes=20, needs=_CHAOS, parts="chaos "),
-    Step("chaos-clouds", _CLOUD_SCENARIOS, CODE, limit_minutes=20, needs=_CHAOS, parts="chaos "),
-    Step("chaos-non-voters", _NON_VOTER_SCENARIOS, CODE, limit_minutes=20, needs=_CHAOS, parts="chaos "),
-    Step("chaos-caches", _CACHE_SCENARIOS, CODE, limit_minutes=20, needs=_CHAOS, parts="chaos "),
-    Step("chaos-partners", _PARTNER_SCENARIOS, CODE, limit_minutes=20, needs=_CHAOS, parts="chaos "),
-    Step("packages", packages, PAGES_TOO),
+    Step(BUILD_PART, _build),
+    Step("closures", _closures, unit="modules"),
+    *(Step(stage.name, partial(suites.parts_of_stage, stage=stage.name)) for stage in STAGES),
+    Step("conformance", simulated.conformance),
+    _make("monitoring", "test-monitoring", needs="deps-monitoring"),
+    _make("chart", "test-kubernetes", needs="deps-chart"),
+    _single(Part("demo-kubernetes", partial(checks.kubernetes_demo), needs=("deps-kubernetes",))),
+    _benchmark("bench-leases", Pace.ALONE, _LEASES, needs=("deps-databases",)),
+    _benchmark("bench-costs", Pace.WAITING, _COSTS, needs=("deps-costs",)),
+    _benchmark("bench-audit", Pace.ALONE, [_BENCH, "audit"]),
+    _benchmark("bench-balance", Pace.ALONE, [_BENCH, "balance"]),
+    _benchmark("bench-cache", Pace.LOADED, [_BENCH, "cache"]),
+    Step("seeds", simulated.seeds),
+    Step("chaos-short", scenarios.short_set, unit="scenarios"),
+    # The short set has no time left for these.
+    _chaos("chaos-clouds", "cloud-loss", "kms-away", "audit-rpo", "drill-hard"),
+    _chaos("chaos-non-voters", "non-voters-lost"),
+    _chaos("chaos-caches", "cache-churn"),
+    _chaos("chaos-partners", "partner-destruction", "partner-cut"),
+    _single(Part("packages", partial(packages.packages), needs=("deps-package",))),
 )
 
 # `make verify-all` adds these.
 LONG_STEPS: tuple[Step, ...] = (
-    Step("seeds-2000", partial(checks.fixed_seeds, count=2000), CODE, limit_minutes=180),
-    Step("chaos-full", partial(chaos.play, set_name="full"), CODE, limit_minutes=20, needs=_CHAOS, parts="chaos "),
-    Step("mutants", seeded_bugs, CODE, limit_minutes=240, parts="mutants "),
-    Step("fuzz", partial(checks.fuzzing, seconds=10), CODE, limit_minutes=240),
-    Step("install", checks.installation, PAGES_TOO),
+    _single(Part("seeds-2000", partial(simulation.seeds_in_two_processes, count=2000), Pace.ALONE, limit_minutes=180)),
+    Step("chaos-full", scenarios.full_set, unit="scenarios"),
+    Step("mutants", simulated.seeded_bugs, unit="groups"),
+    Step("fuzz", simulated.fuzzing),
+    _single(Part("install", partial(packages.installation), Pace.ALONE, needs_internet=True, limit_minutes=90)),
 )
 
 ALL_STEPS = STEPS + LONG_STEPS
+
+
+def narrowed(step: Step, pattern: str) -> Step:
+    """Returns the step with only those parts whose names match."""
+    return replace(step, parts=lambda inputs: [part for part in step.parts(inputs) if re.search(pattern, part.name)])

@@ -1,0 +1,88 @@
+"""The rules that say on which inputs a part depends."""
+
+import os
+import re
+from collections.abc import Collection, Iterable
+
+from verify.folders import BUILD
+from verify.inputs import Input, Inputs, Kind
+from verify.part import Part
+from verify.tree import RESOLVED, SHARED
+
+# A file in these places counts for the parts that open it. One in a Swift target also counts for what is built from it.
+_KNOWN = re.compile(
+    r"""
+    (?:docs|Tests|tools|chaos|examples|monitoring|packaging|topology|\.ci|\.\./shared)/.*
+    | [^/]+\.md | LICENSE | Makefile | Package\.swift | Package\.resolved
+    | pyproject\.toml | biome\.json | tsconfig\.json | \.clang-format | \.swift-format
+    """,
+    re.VERBOSE | re.DOTALL,
+)
+# These variables change what tests check.
+_VARIABLES = ("CLUSTER_OBJECTS", "CONSOLE_FILES", "GRPC_PYTHON", "PKCS11_SUITE", "PYTEST_ADDOPTS", "VERSIONS")
+# A change of these rules can reveal inputs that the records lack.
+_RULES = "tools/verify/dependence.py"
+# Python opens the compiled form of a module, and only asks for the date of the source.
+_COMPILED_PYTHON = re.compile(r"(.*?)__pycache__/([^./]+)\.[^/]+")
+
+
+def of_every_part(inputs: Inputs) -> set[Input]:
+    """A file that no rule knows counts for everything."""
+    compiled = {name for target in inputs.package.targets.values() for name in inputs.below(target.folder)}
+    unknown = [name for name in inputs.tree if name not in compiled and not _KNOWN.fullmatch(name)]
+    return {
+        Input(Kind.PATH, SHARED),
+        *(Input(Kind.FILE, name) for name in [_RULES, *unknown]),
+        *(Input(Kind.VARIABLE, name) for name in _VARIABLES),
+    }
+
+
+def declared(part: Part, inputs: Inputs) -> set[Input]:
+    """Returns the part's own inputs that are known before it runs."""
+    recipes = {Input(Kind.RECIPE, target) for target in part.needs}
+    return {*part.declared, *recipes, *_built_from(part.modules, inputs)}
+
+
+def of_whole_tree(inputs: Inputs) -> set[Input]:
+    """A part that could not be watched may have opened anything."""
+    files = {Input(Kind.FILE, name) for name in inputs.tree if name != RESOLVED}
+    return {Input(Kind.ALL_NAMES), *files, *_built_from(inputs.package.targets, inputs)}
+
+
+def observed(part: Part, opened: Collection[str], looked_up: Iterable[str], inputs: Inputs) -> set[Input]:
+    """Returns the inputs for the paths that a part has opened, and for those whose existence it has asked for."""
+    sources = {_COMPILED_PYTHON.sub(r"\1\2.py", path) for path in opened}
+    found = {Input(Kind.PATH, path) for path in looked_up if not _is_generated(path)}
+    for path in sources:
+        if path.startswith(f"{BUILD}/"):
+            found |= _built_from(_targets_of(path.removeprefix(f"{BUILD}/"), part, inputs), inputs)
+        elif path == ".git/index":
+            found.add(Input(Kind.ALL_NAMES))
+        elif path in inputs.folders:
+            found.add(_listing(path, sources, inputs))
+        elif path in inputs.tree:
+            found.add(Input(Kind.FILE, path))
+    return found
+
+
+def _is_generated(path: str) -> bool:
+    return not {".build", ".git", "__pycache__"}.isdisjoint(path.split("/"))
+
+
+def _listing(folder: str, opened: Collection[str], inputs: Inputs) -> Input:
+    """A part that has read all Python files of a folder would also read a new one. Any other has only imported."""
+    modules = [os.path.join(folder, name) for name in inputs.folders[folder] if name.endswith(".py")]
+    has_read_all = all(module in opened for module in modules)
+    return Input(Kind.FOLDER if has_read_all else Kind.IMPORT_FOLDER, folder)
+
+
+def _targets_of(built_file: str, part: Part, inputs: Inputs) -> Iterable[str]:
+    if built_file in inputs.package.products:
+        return inputs.package.products[built_file]
+    # The program of the tests has all targets in it, so only the part can say which of them it runs.
+    return part.modules or inputs.package.targets
+
+
+def _built_from(targets: Iterable[str], inputs: Inputs) -> set[Input]:
+    modules = {Input(Kind.MODULE, name) for name in inputs.package.closure(targets)}
+    return {Input(Kind.BUILD), *modules} if modules else set()
