@@ -50,6 +50,11 @@ extension Node {
                 default: nil
                 }
             let placement = finding.placement.flatMap { try? PlacementName($0) }
+            if let exporter = finding.exporter {
+                // Whoever may not learn of the exporter gets the note on the placement's exports, and no count of them.
+                if mayLearn(of: exporter, in: placement, context) { visible.add(finding) }
+                continue
+            }
             guard let action, !NodeHealth(core: core).allows(action, in: placement, to: context) else {
                 visible.add(finding)
                 continue
@@ -69,6 +74,14 @@ extension Node {
                 keyVersion: seal.keyVersion)
         }
         return HealthReport(standing: facts.standing, findings: visible.findings, seals: automatic)
+    }
+
+    /// Whether the caller may know that policies hide records from an exporter. The policies themselves tell that too,
+    /// so an operator learns of it even if the same statement hides those records from the operator.
+    private func mayLearn(of exporter: String, in placement: PlacementName?, _ context: RequestContext) -> Bool {
+        let health = NodeHealth(core: core)
+        return exporter == context.principal || health.allows(.readAudit, in: placement, to: context)
+            || health.allows(.getPolicy, in: placement, to: context)
     }
 
     /// A placement may hold back a wider rule of the directory, so both must allow the jurisdictions.
@@ -208,7 +221,24 @@ extension Node {
             exporter.stall = milliseconds(reader.stall)
             return exporter
         }
-        return ExportFacts(placement: placement, exporters: exporters)
+        let partial = partialExporters(of: placement)
+        return ExportFacts(placement: placement, exporters: exporters, partialExporters: partial)
+    }
+
+    private func partialExporters(of placement: String) -> [PartialExporter] {
+        let readers = auditing.partialExports.readers(of: placement)
+        let now = monotonicNow()
+        return readers.map { reader in
+            let outcome: PartialExporter.Outcome =
+                switch reader.outcome {
+                case .noticed: .noticed
+                case .unnoticed: .unnoticed
+                case .refused: .refused
+                }
+            return PartialExporter(
+                reader.principal, outcome: outcome, silence: .nanoseconds(now - reader.lastReadAt),
+                longestPause: .nanoseconds(reader.longestPause))
+        }
     }
 }
 

@@ -82,6 +82,7 @@ final class NodeAudit: Sendable {
     }
 
     var exports: ExportProgress { service.exports }
+    var partialExports: PartialExports { service.partialExports }
 
     /// Nil if no exporter has read the placement's records.
     private static func unexportedTime(of placement: PlacementName, by exports: ExportProgress) -> MetricSample? {

@@ -38,13 +38,18 @@ package struct LimitService: Sendable {
         }
     }
 
-    /// The rate limits of a placement that the caller may see, by scope and subject.
+    /// The rate limits of a placement that the caller may see, by scope and subject. `acceptsPartial` says that the
+    /// caller sees the mark on a partial answer.
     package func limits(
-        of placement: String, in context: RequestContext
+        of placement: String, acceptsPartial: Bool = false, in context: RequestContext
     ) async throws(KMSError) -> (limits: [RateLimit], isPartial: Bool) {
         try await core.serve(.listLimits, in: context) { call in
             let runtime = try await core.admitToPlacement(placement, call: &call)
             let visibility = core.access.visibility(of: runtime, by: .listLimits, in: context)
+            if !visibility.isComplete {
+                let outcome = core.outcomeOfPartialAnswer(isAccepted: acceptsPartial, showing: visibility, at: runtime)
+                if outcome == .refused { throw core.refusePartialAnswer(call: &call) }
+            }
             let shown = runtime.view.limits.all.filter { visibility.shows($0, in: runtime.view) }
             let sorted = shown.sorted { ($0.scope.rawValue, $0.subject) < ($1.scope.rawValue, $1.subject) }
             return (sorted, !visibility.isComplete)

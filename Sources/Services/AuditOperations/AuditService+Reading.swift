@@ -17,8 +17,13 @@ package struct AuditQuery: Hashable, Sendable {
     package var filter = AuditFilter()
     /// The jurisdictions of the export's destination, as the caller declares them.
     package var jurisdictions: [String] = []
+    /// Whether the caller says that it sees the mark on a partial answer.
+    package var acceptsPartial = false
 
     package init() {}
+
+    /// Only an export names the jurisdictions of a destination.
+    var isExport: Bool { !jurisdictions.isEmpty }
 }
 
 /// One answer to a query.
@@ -41,6 +46,14 @@ package struct AuditPage: Sendable {
 }
 
 extension AuditService {
+    /// What a caller is given of the records that a query asks for.
+    private struct ReadAccess {
+        /// Which records the caller is shown; nil for all.
+        var visible: AuditVisibility?
+        /// What becomes of an answer that may be less than the query asks for; nil for any other.
+        var partial: PartialAnswer.Outcome?
+    }
+
     /// Gives out records of one placement, by the policies as this node has them: an outage is when they are needed.
     ///
     /// Every read is recorded, but for one that goes on where the caller's last one ended and finds nothing except
@@ -49,11 +62,13 @@ extension AuditService {
         let page = try await core.serve(.readAudit, in: context) { call in
             let access = try await admit(query, call: &call)
             try query.filter.check()
+            if query.isExport { notePartialExport(with: access, of: query.placement, by: context.principal) }
+            if access.partial == .refused { throw core.refusePartialAnswer(call: &call) }
             let last = core.audit.statistics.sequence
             var page = try await archive.perform { [index] in
                 try $0.page(for: query, last: last, visible: access.visible, by: index)
             }
-            page.isPartial = access.isPartial
+            page.isPartial = access.partial != nil
             page.recordsTraces = core.directory.featureLevel >= FeatureLevel.traces
             // An export of a part says nothing about whether the placement's records are kept elsewhere.
             if !page.isPartial { noteExport(of: page, for: query, by: context.principal) }
@@ -75,17 +90,23 @@ extension AuditService {
             hasMore: page.hasMore)
     }
 
-    /// Returns which records the caller is shown, nil for all, and whether that is less than the query asks for.
-    private func admit(
-        _ query: AuditQuery, call: inout Call
-    ) async throws(KMSError) -> (visible: AuditVisibility?, isPartial: Bool) {
+    /// An export of one visible tenant is complete, but does not show that the caller's other exports are.
+    private func notePartialExport(with access: ReadAccess, of placement: String, by principal: String) {
+        if let outcome = access.partial {
+            partialExports.note(outcome, of: placement, by: principal)
+        } else if access.visible == nil {
+            partialExports.forget(principal, in: placement)
+        }
+    }
+
+    private func admit(_ query: AuditQuery, call: inout Call) async throws(KMSError) -> ReadAccess {
         let context = call.context
         guard query.after >= 0, query.through >= 0 else {
             throw KMSError(.invalidRequest, "a record number cannot be negative")
         }
         guard !query.placement.isEmpty else {
             try await core.admitToFederation(call: &call)
-            return (nil, false)
+            return ReadAccess()
         }
         let name = try PlacementName(query.placement)
         let runtime = try await core.enter(.placement(name), call: &call)
@@ -104,11 +125,16 @@ extension AuditService {
             throw KMSError(.sovereigntyViolation, "records of placement \(name) must stay under \(allowed)")
         }
         let visibility = core.access.visibility(of: runtime, by: .readAudit, in: context)
-        if visibility.isComplete { return (nil, false) }
+        if visibility.isComplete { return ReadAccess() }
+        var access = ReadAccess(visible: AuditVisibility(visibility: visibility, view: runtime.view))
         let isPartial = targets.contains {
             core.access.isPartial(.readAudit, on: $0, at: runtime, in: context)
         }
-        return (AuditVisibility(visibility: visibility, view: runtime.view), isPartial)
+        if isPartial {
+            access.partial = core.outcomeOfPartialAnswer(
+                isAccepted: query.acceptsPartial, isExport: query.isExport, showing: visibility, at: runtime)
+        }
+        return access
     }
 
     /// The keys or tenants that the conditions of a query name, or else the placement.

@@ -26,6 +26,8 @@ package final class AuditService: Sendable {
 
     /// How far exporters have read.
     package let exports = ExportProgress()
+    /// The exporters from which policies hide records.
+    package let partialExports = PartialExports()
     let core: NodeCore
     let archive: AuditArchive
     /// Used only inside `archive.perform`, which runs one read or prune at a time.

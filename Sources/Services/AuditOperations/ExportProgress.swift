@@ -43,7 +43,7 @@ package final class ExportProgress: Sendable {
         readers.withLock { Array($0[placement, default: [:]].values) }
     }
 
-    /// Notes an answered read. Only an export names the jurisdictions of a destination.
+    /// Notes an answered read, if it is that of an export.
     ///
     /// - Parameters:
     ///   - waited: how long the first record of the answer has waited, in nanoseconds.
@@ -52,7 +52,7 @@ package final class ExportProgress: Sendable {
         _ query: AuditQuery, by principal: String, hasRecords: Bool, waited: UInt64 = 0, hasMore: Bool = false,
         now: UInt64 = monotonicNow()
     ) {
-        guard !query.jurisdictions.isEmpty, !query.newestFirst else { return }
+        guard query.isExport, !query.newestFirst else { return }
         readers.withLock { all in
             var known = all[query.placement] ?? [:]
             var reader = known[principal] ?? Reader(position: query.after, firstReadAt: now, lastReadAt: now)

@@ -134,6 +134,23 @@ import Verification
         #expect(judged(silence: Self.day) == ["note export"])
     }
 
+    @Test("An exporter of a part is named, and warned of while it may lose records unawares") func partialExporters() {
+        func judged(_ outcome: PartialExporter.Outcome, silence: Duration = .zero, pause: Duration = .zero) -> [String]
+        {
+            let exporter = PartialExporter("job", outcome: outcome, silence: silence, longestPause: pause)
+            var facts = SampleFederation().nodes[0].facts
+            facts.exports = [ExportFacts(placement: "eu", exporters: [], partialExporters: [exporter])]
+            let findings = Diagnosis(of: facts, now: 1).findings.filter { $0.check == .export }
+            return findings.map { "\($0.severity) \($0.exporter ?? "-")" }
+        }
+        let hour = Duration.seconds(3600)
+        #expect(judged(.noticed) == ["note -", "note job"])
+        #expect(judged(.unnoticed) == ["note -", "warning job"])
+        #expect(judged(.refused) == ["note -", "warning job"])
+        #expect(judged(.unnoticed, silence: hour) == ["note -", "note job"])
+        #expect(judged(.unnoticed, silence: hour, pause: hour) == ["note -", "warning job"])
+    }
+
     @Test("The metric has the worst finding of each check once") func worst() {
         var facts = SampleFederation().nodes[0].facts
         facts.host?.audit?.free = 0

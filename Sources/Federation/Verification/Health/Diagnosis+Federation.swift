@@ -51,6 +51,12 @@ extension Diagnosis {
                 advice: "if the directory was recovered, keep this disk, and run 'claviger placement adopt \(name)'",
                 placement: name)
         }
+        if !node.namesPartialExporters {
+            add(
+                .note, .version, node.name, "version \(node.version) does not report partial exports",
+                advice: "upgrade the node; until then, run 'claviger policy explain PLACEMENT --action readAudit' with "
+                    + "--principal for each exporter")
+        }
         guard node.report == nil else { return }
         let untold = "seals, audit log, exporters, restores and backups"
         guard node.facts.host == nil else {

@@ -43,11 +43,13 @@ package struct Diagnosis: Equatable, Sendable {
         package internal(set) var advice: String?
         /// The placement that it concerns, if any.
         package let placement: String?
+        /// The identity of an exporter from which policies hide records.
+        package let exporter: String?
 
         /// One that is `ok` drops its advice. Texts may come from a node, so control characters are replaced.
         package init(
             _ severity: Severity, _ check: Check, _ subject: String, _ text: String, advice: String,
-            placement: String = ""
+            placement: String = "", exporter: String = ""
         ) {
             self.severity = severity
             self.check = check
@@ -55,6 +57,7 @@ package struct Diagnosis: Equatable, Sendable {
             self.text = Diagnosis.printable(text)
             self.advice = severity == .ok ? nil : Diagnosis.printable(advice)
             self.placement = placement.isEmpty ? nil : Diagnosis.printable(placement)
+            self.exporter = exporter.isEmpty ? nil : Diagnosis.printable(exporter)
         }
     }
 

@@ -22,19 +22,27 @@ package struct ExportFacts: Sendable {
 
     /// Empty for the records of no placement.
     let placement: String
+    /// Those that get all records that they ask for.
     let exporters: [Exporter]
+    let partialExporters: [PartialExporter]
 
-    package init(placement: String, exporters: [Exporter]) {
+    package init(placement: String, exporters: [Exporter], partialExporters: [PartialExporter] = []) {
         self.placement = placement
         self.exporters = exporters
+        self.partialExporters = partialExporters
     }
 }
 
 extension Diagnosis {
     /// How long an exporter may be stuck or away. One that has read for less than this may have been run by hand.
-    private static let exportPatience = 10 * Span.minute
+    static let exportPatience = 10 * Span.minute
 
     mutating func examine(_ export: ExportFacts, of node: String) {
+        examineProgress(of: export, at: node)
+        for exporter in export.partialExporters { examine(exporter, of: export.placement, at: node) }
+    }
+
+    private mutating func examineProgress(of export: ExportFacts, at node: String) {
         let records = export.placement.isEmpty ? "its own records" : "its records of \(export.placement)"
         let mend =
             "read the log of 'claviger audit export', and check its destination; do not prune audit files in the "

@@ -24,6 +24,8 @@ package struct FederationHealth: Sendable {
         package var facts: NodeFacts
         /// Its own judgement, from all of its facts. Nil from an older version.
         package var report: [Diagnosis.Finding]?
+        /// Whether its judgement names the exporters that get partial answers. That of 0.3 does not.
+        package var namesPartialExporters = true
         package var version = ""
         package var highestLevel: UInt32 = 1
         package var clock: ClockReading?

@@ -47,6 +47,8 @@ package enum FeatureLevel {
     package static let cachedDataKeys = codedRefusals
     /// Holders of a placement that have no vote.
     package static let nonVoters = codedRefusals
+    /// Partial answers for clients that do not say that they see the mark.
+    package static let partialAnswers = codedRefusals
     /// The newest behaviour which this program knows.
     package static let highest = codedRefusals
 

@@ -63,6 +63,8 @@ package struct AuditSource: Hashable, Sendable, CustomStringConvertible {
     ) {
         var request = request
         request.placement = placement
+        // The mark goes into each record below, and the user gets a notice.
+        request.acceptsPartial = true
         let page = try await client.readAudit(request, node: node)
         let moves =
             request.newestFirst ? request.through == 0 || page.next < request.through : page.next > request.after

@@ -46,6 +46,7 @@ extension FederationSurvey {
         node.facts.host = status.hasHost ? HostState(status.host) : nil
         if status.hasHealth {
             node.report = status.health.findings.map { Diagnosis.Finding($0, of: entry.name) }
+            node.namesPartialExporters = status.health.namesPartialExporters
             node.seals = status.health.seals.map {
                 AutomaticSeal($0.name, service: $0.service, keyDigest: Array($0.keyDigest), keyVersion: $0.keyVersion)
             }
@@ -121,7 +122,7 @@ extension Diagnosis.Finding {
         self.init(
             Diagnosis.Severity(rawValue: message.severity) ?? .warning, check,
             check.isAboutPlacement ? message.placement : node, message.text, advice: message.advice,
-            placement: message.placement)
+            placement: message.placement, exporter: message.exporter)
     }
 }
 

@@ -150,9 +150,11 @@ extension FailoverClient {
         return try await send(.setLimit, request, to: placement)
     }
 
-    /// The rate limits of a placement.
+    /// The rate limits of a placement. Whoever shows them must also show the answer's mark `partial`.
     package func listLimits(placement: String) async throws(ClientError) -> Claviger_V1_ListLimitsResponse {
-        let request = Claviger_V1_ListLimitsRequest.with { $0.placement = placement }
+        var request = Claviger_V1_ListLimitsRequest()
+        request.placement = placement
+        request.acceptsPartial = true
         return try await send(.listLimits, request, to: placement, isWrite: false)
     }
 

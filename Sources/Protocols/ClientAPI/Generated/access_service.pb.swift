@@ -355,6 +355,9 @@ package nonisolated struct Claviger_V1_ListLimitsRequest: Sendable {
 
   package var placement: String = String()
 
+  /// As in ReadAuditRequest.
+  package var acceptsPartial: Bool = false
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -1114,7 +1117,7 @@ nonisolated extension Claviger_V1_LimitRequest: SwiftProtobuf.Message, SwiftProt
 
 nonisolated extension Claviger_V1_ListLimitsRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".ListLimitsRequest"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}placement\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}placement\0\u{3}accepts_partial\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1123,6 +1126,7 @@ nonisolated extension Claviger_V1_ListLimitsRequest: SwiftProtobuf.Message, Swif
       // enabled. https://github.com/apple/swift-protobuf/issues/1034
       switch fieldNumber {
       case 1: try { try decoder.decodeSingularStringField(value: &self.placement) }()
+      case 2: try { try decoder.decodeSingularBoolField(value: &self.acceptsPartial) }()
       default: break
       }
     }
@@ -1132,11 +1136,15 @@ nonisolated extension Claviger_V1_ListLimitsRequest: SwiftProtobuf.Message, Swif
     if !self.placement.isEmpty {
       try visitor.visitSingularStringField(value: self.placement, fieldNumber: 1)
     }
+    if self.acceptsPartial != false {
+      try visitor.visitSingularBoolField(value: self.acceptsPartial, fieldNumber: 2)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   package static func ==(lhs: Claviger_V1_ListLimitsRequest, rhs: Claviger_V1_ListLimitsRequest) -> Bool {
     if lhs.placement != rhs.placement {return false}
+    if lhs.acceptsPartial != rhs.acceptsPartial {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -120,6 +120,13 @@ package nonisolated struct Claviger_V1_ReadAuditRequest: @unchecked Sendable {
     set {_uniqueStorage()._jurisdictions = newValue}
   }
 
+  /// Says that the client heeds `partial` in the response. Without it, a partial answer can be permissionDenied below
+  /// feature level 5. Nodes before 0.4 ignore it.
+  package var acceptsPartial: Bool {
+    get {_storage._acceptsPartial}
+    set {_uniqueStorage()._acceptsPartial = newValue}
+  }
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -387,7 +394,7 @@ nonisolated extension Claviger_V1_AuditConditions: SwiftProtobuf.Message, SwiftP
 
 nonisolated extension Claviger_V1_ReadAuditRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".ReadAuditRequest"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}placement\0\u{1}after\0\u{1}through\0\u{3}newest_first\0\u{1}limit\0\u{1}conditions\0\u{1}jurisdictions\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}placement\0\u{1}after\0\u{1}through\0\u{3}newest_first\0\u{1}limit\0\u{1}conditions\0\u{1}jurisdictions\0\u{3}accepts_partial\0")
 
   fileprivate class _StorageClass {
     var _placement: String = String()
@@ -397,6 +404,7 @@ nonisolated extension Claviger_V1_ReadAuditRequest: SwiftProtobuf.Message, Swift
     var _limit: UInt32 = 0
     var _conditions: Claviger_V1_AuditConditions? = nil
     var _jurisdictions: [String] = []
+    var _acceptsPartial: Bool = false
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -414,6 +422,7 @@ nonisolated extension Claviger_V1_ReadAuditRequest: SwiftProtobuf.Message, Swift
       _limit = source._limit
       _conditions = source._conditions
       _jurisdictions = source._jurisdictions
+      _acceptsPartial = source._acceptsPartial
     }
   }
 
@@ -439,6 +448,7 @@ nonisolated extension Claviger_V1_ReadAuditRequest: SwiftProtobuf.Message, Swift
         case 5: try { try decoder.decodeSingularUInt32Field(value: &_storage._limit) }()
         case 6: try { try decoder.decodeSingularMessageField(value: &_storage._conditions) }()
         case 7: try { try decoder.decodeRepeatedStringField(value: &_storage._jurisdictions) }()
+        case 8: try { try decoder.decodeSingularBoolField(value: &_storage._acceptsPartial) }()
         default: break
         }
       }
@@ -472,6 +482,9 @@ nonisolated extension Claviger_V1_ReadAuditRequest: SwiftProtobuf.Message, Swift
       if !_storage._jurisdictions.isEmpty {
         try visitor.visitRepeatedStringField(value: _storage._jurisdictions, fieldNumber: 7)
       }
+      if _storage._acceptsPartial != false {
+        try visitor.visitSingularBoolField(value: _storage._acceptsPartial, fieldNumber: 8)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -488,6 +501,7 @@ nonisolated extension Claviger_V1_ReadAuditRequest: SwiftProtobuf.Message, Swift
         if _storage._limit != rhs_storage._limit {return false}
         if _storage._conditions != rhs_storage._conditions {return false}
         if _storage._jurisdictions != rhs_storage._jurisdictions {return false}
+        if _storage._acceptsPartial != rhs_storage._acceptsPartial {return false}
         return true
       }
       if !storagesAreEqual {return false}

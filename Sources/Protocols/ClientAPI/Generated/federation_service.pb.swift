@@ -656,6 +656,10 @@ package nonisolated struct Claviger_V1_HealthFinding: Sendable {
 
   package var advice: String = String()
 
+  /// The SPIFFE id of an exporter from which policies hide records; empty for other findings. Such a finding also goes
+  /// to that exporter, and to callers with getPolicy.
+  package var exporter: String = String()
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -674,6 +678,9 @@ package nonisolated struct Claviger_V1_HealthReport: Sendable {
 
   /// The seals that open the node without a person.
   package var seals: [Claviger_V1_HealthSeal] = []
+
+  /// Whether the node makes findings with an `exporter`. Nodes before 0.4 do not.
+  package var namesPartialExporters: Bool = false
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -1903,7 +1910,7 @@ nonisolated extension Claviger_V1_Host: SwiftProtobuf.Message, SwiftProtobuf._Me
 
 nonisolated extension Claviger_V1_HealthFinding: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".HealthFinding"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}severity\0\u{1}check\0\u{1}placement\0\u{1}text\0\u{1}advice\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}severity\0\u{1}check\0\u{1}placement\0\u{1}text\0\u{1}advice\0\u{1}exporter\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1916,6 +1923,7 @@ nonisolated extension Claviger_V1_HealthFinding: SwiftProtobuf.Message, SwiftPro
       case 3: try { try decoder.decodeSingularStringField(value: &self.placement) }()
       case 4: try { try decoder.decodeSingularStringField(value: &self.text) }()
       case 5: try { try decoder.decodeSingularStringField(value: &self.advice) }()
+      case 6: try { try decoder.decodeSingularStringField(value: &self.exporter) }()
       default: break
       }
     }
@@ -1937,6 +1945,9 @@ nonisolated extension Claviger_V1_HealthFinding: SwiftProtobuf.Message, SwiftPro
     if !self.advice.isEmpty {
       try visitor.visitSingularStringField(value: self.advice, fieldNumber: 5)
     }
+    if !self.exporter.isEmpty {
+      try visitor.visitSingularStringField(value: self.exporter, fieldNumber: 6)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1946,6 +1957,7 @@ nonisolated extension Claviger_V1_HealthFinding: SwiftProtobuf.Message, SwiftPro
     if lhs.placement != rhs.placement {return false}
     if lhs.text != rhs.text {return false}
     if lhs.advice != rhs.advice {return false}
+    if lhs.exporter != rhs.exporter {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -1953,7 +1965,7 @@ nonisolated extension Claviger_V1_HealthFinding: SwiftProtobuf.Message, SwiftPro
 
 nonisolated extension Claviger_V1_HealthReport: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".HealthReport"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}standing\0\u{1}findings\0\u{1}seals\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}standing\0\u{1}findings\0\u{1}seals\0\u{3}names_partial_exporters\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1964,6 +1976,7 @@ nonisolated extension Claviger_V1_HealthReport: SwiftProtobuf.Message, SwiftProt
       case 1: try { try decoder.decodeSingularEnumField(value: &self.standing) }()
       case 2: try { try decoder.decodeRepeatedMessageField(value: &self.findings) }()
       case 3: try { try decoder.decodeRepeatedMessageField(value: &self.seals) }()
+      case 4: try { try decoder.decodeSingularBoolField(value: &self.namesPartialExporters) }()
       default: break
       }
     }
@@ -1979,6 +1992,9 @@ nonisolated extension Claviger_V1_HealthReport: SwiftProtobuf.Message, SwiftProt
     if !self.seals.isEmpty {
       try visitor.visitRepeatedMessageField(value: self.seals, fieldNumber: 3)
     }
+    if self.namesPartialExporters != false {
+      try visitor.visitSingularBoolField(value: self.namesPartialExporters, fieldNumber: 4)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1986,6 +2002,7 @@ nonisolated extension Claviger_V1_HealthReport: SwiftProtobuf.Message, SwiftProt
     if lhs.standing != rhs.standing {return false}
     if lhs.findings != rhs.findings {return false}
     if lhs.seals != rhs.seals {return false}
+    if lhs.namesPartialExporters != rhs.namesPartialExporters {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

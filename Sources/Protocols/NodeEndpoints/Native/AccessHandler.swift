@@ -65,7 +65,8 @@ package struct AccessHandler: NativeHandler {
             return try await changeLimit(decode(call), removing: method == .removeLimit, in: context).reply
         case .listLimits:
             let request: Claviger_V1_ListLimitsRequest = try decode(call)
-            let list = try await limits.limits(of: request.placement, in: context)
+            let list = try await limits.limits(
+                of: request.placement, acceptsPartial: request.acceptsPartial, in: context)
             var reply = Claviger_V1_ListLimitsResponse()
             reply.limits = list.limits.map(\.message)
             reply.partial = list.isPartial

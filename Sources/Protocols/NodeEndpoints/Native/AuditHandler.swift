@@ -84,6 +84,7 @@ extension AuditQuery {
         newestFirst = request.newestFirst
         limit = Int(request.limit)
         jurisdictions = request.jurisdictions
+        acceptsPartial = request.acceptsPartial
         let wanted = request.conditions
         filter.since = wanted.since
         filter.until = wanted.until

@@ -32,8 +32,10 @@ package struct HealthReport: Sendable {
             row.placement = finding.placement ?? ""
             row.text = finding.text
             row.advice = finding.advice ?? ""
+            row.exporter = finding.exporter ?? ""
             return row
         }
+        message.namesPartialExporters = true
         message.seals = seals.map { seal in
             var row = Claviger_V1_HealthSeal()
             row.name = seal.name

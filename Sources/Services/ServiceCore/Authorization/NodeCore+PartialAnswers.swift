@@ -1,0 +1,29 @@
+import Audit
+package import KeyModel
+import KeyReplication
+
+extension NodeCore {
+    /// Decides about an answer that shows the caller only a part of the placement. It leaves no record.
+    package func outcomeOfPartialAnswer(
+        isAccepted: Bool, isExport: Bool = false, showing visibility: Visibility, at runtime: PlacementRuntime
+    ) -> PartialAnswer.Outcome {
+        let wasComplete = visibility.shows(AccessTarget(placement: runtime.name))
+        let answer = PartialAnswer(isAccepted: isAccepted, isExport: isExport, wasComplete: wasComplete)
+        return answer.outcome(atFeatureLevel: runtime.view.featureLevel)
+    }
+
+    /// Puts the refusal of a partial answer into the record, and returns its error.
+    ///
+    /// The code is one on which a following exporter of 0.2 exits. It would hide any other behind retries, and skip
+    /// the hidden records as soon as the feature level rises.
+    package func refusePartialAnswer(call: inout Call) -> KMSError {
+        call.record.decision = .deny
+        call.record.rules = ["partial"]
+        let principal = call.context.principal
+        return KMSError(
+            .permissionDenied,
+            "policies hide tenants or keys from \(principal), and this client may take a partial answer for "
+                + "complete: allow the caller \(call.action.rawValue) for every tenant and key, or upgrade the client "
+                + "to version 0.4 (a gRPC client sets accepts_partial)")
+    }
+}
