@@ -1,21 +1,28 @@
-"""Fixtures that run real federations. CLAVIGER_BIN names the folder with the programs (default: .build/debug)."""
+"""Fixtures that run real federations. CLAVIGER_BIN names the folder with the programs (default: .build/debug).
+
+Every test file loads this one. So a fixture imports its helpers itself, and a file that does not use the fixture
+neither pays for their libraries nor depends on them.
+"""
+
+from __future__ import annotations
 
 import secrets
 from collections.abc import Callable, Iterator
 from contextlib import ExitStack
 from pathlib import Path
+from typing import TYPE_CHECKING
 
 import pytest
-from aws_site import three_nodes
-from console_people import govern, two_placements
-from kmip_site import KMIPSite, four_nodes
-from partner_site import PartnerSite, topologies
-from pkcs11_site import build_sanitized
-from vault_site import Caller, VaultSite
 
-from local_console import Browser, Console
 from local_federation import ROOT, Federation, Programs, RunError
 from local_federation.signals import interrupt_on_signals
+
+if TYPE_CHECKING:
+    from kmip_site import KMIPSite
+    from partner_site import PartnerSite
+    from vault_site import Caller, VaultSite
+
+    from local_console import Browser, Console
 
 # The federations that exist at the moment. Their logs are added to the report of a failure.
 FEDERATIONS: list[Federation] = []
@@ -37,6 +44,8 @@ def start(programs: Programs, topology: Path, request: pytest.FixtureRequest, *,
     FEDERATIONS.append(federation)
     cleanup.callback(FEDERATIONS.remove, federation)
     if kmip:
+        from kmip_site import KMIPSite
+
         KMIPSite.prepare(federation, topology)
     federation.up(topology)
     return federation
@@ -67,6 +76,22 @@ def tenant(shared_federation) -> str:
     return f"eu/{name}"
 
 
+@pytest.fixture(scope="module")
+def module_federation(programs, request) -> Federation:
+    """The nodes of topology/three.yaml, for the tests of one file that leave more behind than a tenant's keys."""
+    return start(programs, ROOT / "topology/three.yaml", request)
+
+
+@pytest.fixture(scope="session")
+def lender(programs) -> Iterator[Federation]:
+    """A federation in which no node runs. It lends its identity to a `SealedNode`."""
+    from local_federation.sealed_node import prepare_lender
+
+    with Federation(programs) as federation:
+        prepare_lender(federation)
+        yield federation
+
+
 @pytest.fixture
 def start_federation(programs, request) -> Callable[[Path], Federation]:
     """Starts a federation from a topology file, for this test alone."""
@@ -82,6 +107,9 @@ def federation(start_federation) -> Federation:
 @pytest.fixture(scope="session")
 def vault_site(programs, request, tmp_path_factory) -> VaultSite:
     """Three nodes with HTTP ports that hold `eu` and `bank`, for all tests of the Vault API that leave nodes alone."""
+    from aws_site import three_nodes
+    from vault_site import VaultSite
+
     topology = three_nodes(tmp_path_factory.mktemp("vault"), "  bank: {jurisdictions: [EU], replicas: 3}\n")
     return VaultSite(start(programs, topology, request))
 
@@ -95,28 +123,39 @@ def vault(vault_site) -> Caller:
 @pytest.fixture
 def own_vault_site(start_federation, tmp_path) -> VaultSite:
     """Three nodes with HTTP ports, for this test alone."""
+    from aws_site import three_nodes
+    from vault_site import VaultSite
+
     return VaultSite(start_federation(three_nodes(tmp_path)))
 
 
 @pytest.fixture(scope="session")
 def kmip_site(programs, request, tmp_path_factory) -> KMIPSite:
     """Three holders of `eu` and one other node, each with a KMIP port, for all tests that leave nodes alone."""
+    from kmip_site import KMIPSite, four_nodes
+
     return KMIPSite(start(programs, four_nodes(tmp_path_factory.mktemp("kmip")), request, kmip=True))
 
 
 @pytest.fixture
 def start_kmip_site(programs, request) -> Callable[[Path], KMIPSite]:
     """Starts a federation with KMIP ports for `eu` from a topology file, for this test alone."""
+    from kmip_site import KMIPSite
+
     return lambda topology: KMIPSite(start(programs, topology, request, kmip=True))
 
 
 @pytest.fixture
 def own_kmip_site(start_kmip_site, tmp_path) -> KMIPSite:
     """The nodes of `kmip_site`, for this test alone."""
+    from kmip_site import four_nodes
+
     return start_kmip_site(four_nodes(tmp_path))
 
 
 def start_partners(programs: Programs, folder: Path, request: pytest.FixtureRequest) -> PartnerSite:
+    from partner_site import PartnerSite, topologies
+
     shop, bank = (start(programs, topology, request) for topology in topologies(folder))
     site = PartnerSite(shop, bank)
     site.introduce()
@@ -143,6 +182,8 @@ def own_partners(programs, request, tmp_path) -> PartnerSite:
 
 @pytest.fixture(scope="session")
 def shared_browser() -> Iterator[Browser]:
+    from local_console import Browser
+
     try:
         browser = Browser()
     except RunError as error:
@@ -154,6 +195,8 @@ def shared_browser() -> Iterator[Browser]:
 @pytest.fixture(scope="session")
 def console(shared_federation) -> Iterator[Console]:
     """The operator's console of the shared federation."""
+    from local_console import Console
+
     with Console(shared_federation) as running:
         yield running
 
@@ -161,12 +204,16 @@ def console(shared_federation) -> Iterator[Console]:
 @pytest.fixture(scope="module")
 def governed(programs, request, tmp_path_factory) -> Federation:
     """A federation with policies and approvers, for the tests of one file."""
+    from console_people import govern, two_placements
+
     return govern(start(programs, two_placements(tmp_path_factory.mktemp("governance")), request))
 
 
 @pytest.fixture(scope="module")
 def anns(governed) -> Iterator[Console]:
     """The console of the governed federation that signs with Ann's key."""
+    from local_console import Console
+
     with Console(governed, "--key", "ann.key") as running:
         yield running
 
@@ -174,6 +221,8 @@ def anns(governed) -> Iterator[Console]:
 @pytest.fixture
 def start_console() -> Iterator[Callable[..., Console]]:
     """Starts a console of a federation with further arguments, for this test alone."""
+    from local_console import Console
+
     with ExitStack() as cleanup:
         yield lambda federation, *arguments: cleanup.enter_context(Console(federation, *arguments))
 
@@ -190,4 +239,6 @@ def browser(shared_browser, start_console) -> Iterator[Browser]:
 @pytest.fixture(scope="session")
 def sanitized_library(tmp_path_factory) -> Path:
     """The PKCS #11 library, compiled under the sanitizers."""
+    from pkcs11_site import build_sanitized
+
     return build_sanitized(tmp_path_factory.mktemp("pkcs11"))

@@ -38,6 +38,17 @@ def write_seals(path: Path, seals: Mapping[str, Any]) -> None:
     draft.rename(path)
 
 
+def prepare_lender(lender: Federation) -> None:
+    """Gives a federation that never starts an authority, and the identity that `claviger local up` gives the node."""
+    authority = str(lender.directory / "ca")
+    identity = lender.directory / "nodes" / NAME / "identity"
+    identity.parent.mkdir(parents=True)
+    uri = f"spiffe://{lender.trust_domain}/region/{NAME}/node/{NAME}"
+    hosts = ["--dns", "localhost", "--ip", HOST]
+    lender.claviger("ca", "init", "--dir", authority, "--trust-domain", lender.trust_domain)
+    lender.claviger("ca", "issue", "--ca", authority, "--uri", uri, *hosts, "--out", str(identity))
+
+
 class SealedNode:
     """It borrows an identity from a federation of topology/three.yaml, and has ports and data of its own."""
 

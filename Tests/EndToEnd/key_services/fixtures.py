@@ -28,9 +28,9 @@ def bao(tmp_path_factory) -> Iterator[real.Backend]:
 
 
 @pytest.fixture(scope="session")
-def pykmip(tmp_path_factory, shared_federation: Federation) -> Iterator[kmip.PyKMIP]:
+def pykmip(tmp_path_factory, lender: Federation) -> Iterator[kmip.PyKMIP]:
     require(kmip.PYKMIP)
-    authority = shared_federation.directory / "nodes/eu-north/identity/ca.pem"
+    authority = lender.directory / "nodes/eu-north/identity/ca.pem"
     with kmip.running(tmp_path_factory.mktemp("pykmip"), authority) as backend:
         yield backend
 
@@ -45,17 +45,17 @@ def service(request, tmp_path: Path) -> Iterator[KeyService | kmip.KMIP]:
     if request.param == "aws":
         arguments = [request.getfixturevalue("moto")]
     if request.param == "transit":
-        authority = request.getfixturevalue("shared_federation").directory / "nodes/eu-north/identity/ca.pem"
+        authority = request.getfixturevalue("lender").directory / "nodes/eu-north/identity/ca.pem"
         arguments = [request.getfixturevalue("bao"), authority]
     with CLASSES[request.param](tmp_path, *arguments) as service:
         yield service
 
 
 @pytest.fixture
-def node(shared_federation: Federation, service: KeyService | kmip.KMIP) -> Iterator[Node]:
+def node(lender: Federation, service: KeyService | kmip.KMIP) -> Iterator[Node]:
     # The path of the control socket may have only 107 bytes.
     with tempfile.TemporaryDirectory(prefix="claviger-") as folder:
-        node = Node(shared_federation, Path(folder))
+        node = Node(lender, Path(folder))
         node.service = service
         node.passphrase.unlink()
         node.configure(kms=service.seal())

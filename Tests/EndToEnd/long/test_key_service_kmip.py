@@ -32,11 +32,11 @@ def refusal_of_second(node: Node, service: KMIP, **changes: object) -> str:
 
 @pytest.mark.parametrize("credentials", ["keyFile", "certificate"])
 def test_a_node_starts_unattended_with_each_source_of_credentials(
-    node: Node, service: KMIP, shared_federation: Federation, credentials: str
+    node: Node, service: KMIP, lender: Federation, credentials: str
 ) -> None:
     changes: dict[str, str | None] = {"endpoint": f"{HOST}:{service.backend.port}", "credentials": credentials}
     if credentials == "certificate":
-        identity = shared_federation.directory / "nodes/eu-north/identity"
+        identity = lender.directory / "nodes/eu-north/identity"
         key = service.new_key(identity / "cert.pem", identity / "key.pem")
         changes |= {"key": key, "certificateFile": None, "keyFile": None}
     node.configure(kms=service.seal(**changes))

@@ -83,9 +83,9 @@ class TPM:
 
 
 @pytest.fixture
-def node(shared_federation: Federation) -> Iterator[SealedNode]:
+def node(lender: Federation) -> Iterator[SealedNode]:
     with tempfile.TemporaryDirectory(prefix="claviger-") as folder:
-        node = SealedNode(shared_federation, Path(folder))
+        node = SealedNode(lender, Path(folder))
         yield node
         node.kill()
 
