@@ -4,12 +4,20 @@ import os
 import pty
 import shutil
 import subprocess
+from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
 
 from local_federation import Federation
 from local_federation.waiting import PATIENCE_SECONDS
+
+
+@pytest.fixture
+def federation(module_federation) -> Iterator[Federation]:
+    """The tests share it, and each finds the topology with which it began."""
+    yield module_federation
+    module_federation.claviger("topology", "apply", "topology.yaml")
 
 
 def at_terminal(federation: Federation, *arguments: str, answer: bytes) -> subprocess.CompletedProcess[str]:
@@ -92,14 +100,14 @@ def test_a_node_makes_no_removal_that_the_caller_has_not_allowed(federation):
 
 def test_an_apply_that_waits_does_not_undo_the_change_of_another_operator(federation):
     present = (federation.folder / "topology.yaml").read_text(encoding="utf-8")
-    with_a = present + "  a: {jurisdictions: [EU]}\n"
+    with_brief = present + "  brief: {jurisdictions: [EU]}\n"
     first = federation.folder / "first.yaml"
-    first.write_text(with_a, encoding="utf-8")
+    first.write_text(with_brief, encoding="utf-8")
     federation.claviger("topology", "apply", str(first))
     # The first operator removes the placement again, so her command waits for her consent.
     first.write_text(present, encoding="utf-8")
     second = federation.folder / "second.yaml"
-    second.write_text(with_a.replace("maxStaleness: 60s", "maxStaleness: 50s"), encoding="utf-8")
+    second.write_text(with_brief.replace("maxStaleness: 60s", "maxStaleness: 50s"), encoding="utf-8")
     keyboard, terminal = pty.openpty()
     with subprocess.Popen(
         ["claviger", "topology", "apply", str(first)],

@@ -11,6 +11,7 @@ from pathlib import Path
 
 import pytest
 from aws_site import ALL_RIGHTS, HOLDERS, AWSSite, refused, three_nodes, works
+from conftest import start
 from guarded_site import GuardedSite
 from restore_site import RestoreSite
 
@@ -20,6 +21,12 @@ from local_federation import ROOT, Server, wait_for
 @pytest.fixture
 def site(start_federation, tmp_path):
     return AWSSite(start_federation(three_nodes(tmp_path)))
+
+
+@pytest.fixture(scope="module")
+def shared_site(programs, request, tmp_path_factory):
+    """For the tests that leave nodes and approvers alone, each in a tenant of its own."""
+    return AWSSite(start(programs, three_nodes(tmp_path_factory.mktemp("aws")), request))
 
 
 def pid_of(site, node):
@@ -47,8 +54,9 @@ def test_no_call_through_the_proxy_fails_until_no_node_is_left(site):
         refused("DependencyTimeout", kms.decrypt, CiphertextBlob=blob)
 
 
-def test_create_key_is_repeated_after_the_placement_has_forgotten_it(site):
-    user = site.user()
+def test_create_key_is_repeated_after_the_placement_has_forgotten_it(shared_site):
+    site = shared_site
+    user = site.user("eu/forgetful")
     first = site.send(user, "CreateKey", {}, call="once")
     key = first["KeyMetadata"]["KeyId"]
     rotation = {"KeyId": key}
@@ -123,10 +131,11 @@ def test_credentials_and_grants_wait_for_approval_and_revocations_do_not(site):
     assert site.json("credential list eu") == []
 
 
-def test_a_credential_ends_at_its_date(site):
-    site.user()
+def test_a_credential_ends_at_its_date(shared_site):
+    site = shared_site
+    site.user("eu/brief")
     end = datetime.datetime.now(datetime.UTC) + datetime.timedelta(seconds=15)
-    kms = site.client(site.json(f"credential create eu/acme shop --until {end:%Y-%m-%dT%H:%M:%SZ}"))
+    kms = site.client(site.json(f"credential create eu/brief shop --until {end:%Y-%m-%dT%H:%M:%SZ}"))
     wait_for("the credential has ended", lambda: not works(kms.list_keys))
     assert datetime.datetime.now(datetime.UTC) >= end.replace(microsecond=0)
     refused("UnrecognizedClient", kms.list_keys)

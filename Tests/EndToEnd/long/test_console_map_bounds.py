@@ -6,12 +6,21 @@ import time
 
 import pytest
 from console_sites import allow_drills, cell, shown_leader, wait_until_well, write_topology
+from drills import await_health
 
 from local_federation import wait_for
 
 PLACES = ("west", "central", "north", "south", "east")
 
 
+@pytest.fixture
+def healthy(module_federation):
+    """For the tests that leave all nodes running."""
+    await_health(module_federation)
+    return module_federation
+
+
+@pytest.mark.timed
 def test_a_killed_leader_and_its_successor_show_within_two_seconds(federation, start_console, browser):
     browser.log_in(start_console(federation))
     wait_until_well(browser)
@@ -28,6 +37,7 @@ def test_a_killed_leader_and_its_successor_show_within_two_seconds(federation, s
     assert seconds < 2
 
 
+@pytest.mark.timed
 def test_a_frozen_node_delays_no_other(federation, start_console):
     console = start_console(federation)
     update = console.call("map")["result"]
@@ -47,12 +57,12 @@ def test_a_frozen_node_delays_no_other(federation, start_console):
 
 
 @pytest.mark.parametrize("ending", ["button", "signal"])
-def test_a_drill_that_is_ended_early_returns_its_nodes(federation, start_console, ending):
-    allow_drills(federation)
-    console = start_console(federation)
+def test_a_drill_that_is_ended_early_returns_its_nodes(healthy, start_console, ending):
+    allow_drills(healthy)
+    console = start_console(healthy)
 
     def health():
-        return {node["node"]: node["health"] for node in federation.json("federation", "status")["nodes"]}["eu-west"]
+        return {node["node"]: node["health"] for node in healthy.json("federation", "status")["nodes"]}["eu-west"]
 
     assert console.call("drill/start", region="eu-west", holdSeconds=900, aroundSeconds=1)["result"]
     assert console.call("drill/start", region="eu-north")["error"]["code"] == "alreadyExists"
@@ -66,9 +76,9 @@ def test_a_drill_that_is_ended_early_returns_its_nodes(federation, start_console
     assert health() != "isolated"
 
 
-def test_a_hard_drill_shows_as_a_loss_and_has_a_signed_report(federation, start_console, browser):
-    allow_drills(federation)
-    console = start_console(federation)
+def test_a_hard_drill_shows_as_a_loss_and_has_a_signed_report(healthy, start_console, browser):
+    allow_drills(healthy)
+    console = start_console(healthy)
     browser.log_in(console)
     wait_until_well(browser)
 
@@ -76,15 +86,15 @@ def test_a_hard_drill_shows_as_a_loss_and_has_a_signed_report(federation, start_
 
     browser.find(".events", "Node eu-west does not answer")
     browser.find(".drill", "0 lost")
-    file = federation.folder / "drill.html"
+    file = healthy.folder / "drill.html"
     file.write_text(console.call("drill/report")["result"], encoding="utf-8")
-    keys = federation.folder / "keys.json"
-    keys.write_bytes(federation.claviger("report", "public-keys", "eu").stdout)
-    federation.claviger("report", "verify", str(file), "--keys", str(keys))
+    keys = healthy.folder / "keys.json"
+    keys.write_bytes(healthy.claviger("report", "public-keys", "eu").stdout)
+    healthy.claviger("report", "verify", str(file), "--keys", str(keys))
 
 
-def test_a_map_without_its_console_looks_unknown(federation, start_console, browser):
-    console = start_console(federation)
+def test_a_map_without_its_console_looks_unknown(healthy, start_console, browser):
+    console = start_console(healthy)
     browser.log_in(console)
     wait_until_well(browser)
 

@@ -3,6 +3,7 @@
 import os
 import time
 
+import pytest
 from console_pages import column, create_keys, events, result, search
 from grpc_calls import search as search_audit
 
@@ -24,6 +25,7 @@ return new Promise((resolve) => {
 """
 
 
+@pytest.mark.timed
 def test_a_page_of_many_keys_takes_less_than_a_second(federation, start_console, browser):
     federation.allow(placement="eu", tenant="acme", actions=["manage", "read"])
     names = [f"acme/customer-{number:07}" for number in range(KEYS)]

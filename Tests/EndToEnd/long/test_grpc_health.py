@@ -20,7 +20,7 @@ def health(federation: Federation, node: str, service: str = "") -> bytes:
         return connection.call(HEALTH, proto_field(1, service.encode())).message
 
 
-def test_the_node_and_each_of_its_services_are_serving(shared_federation: Federation) -> None:
+def test_the_node_and_each_of_its_services_are_serving(module_federation: Federation) -> None:
     names = [""]
     for proto in PROTOS.glob("*.proto"):
         text = proto.read_text(encoding="utf-8")
@@ -29,11 +29,11 @@ def test_the_node_and_each_of_its_services_are_serving(shared_federation: Federa
     assert {"claviger.v1.KeyService", "grpc.health.v1.Health"} < set(names)
 
     for name in names:
-        wait_for(f"'{name}' is serving", lambda name=name: health(shared_federation, WEST, name) == SERVING)
+        wait_for(f"'{name}' is serving", lambda name=name: health(module_federation, WEST, name) == SERVING)
 
 
-def test_other_names_methods_and_messages_get_their_status(shared_federation: Federation) -> None:
-    with Connection(shared_federation) as connection:
+def test_other_names_methods_and_messages_get_their_status(module_federation: Federation) -> None:
+    with Connection(module_federation) as connection:
         for name in [b"KeyService", b"claviger.v1", b"claviger.v1.KeyService/Encrypt", b"claviger.v1.keyservice"]:
             assert connection.call(HEALTH, proto_field(1, name)).status == "5"
         assert connection.call("/grpc.health.v1.Health/Watch", b"").status == "12"
@@ -66,11 +66,11 @@ def test_an_isolated_node_and_a_fenced_one_are_not_serving(federation: Federatio
     wait_for("the fenced node says so", is_not_serving)
 
 
-def test_the_program_writes_the_descriptor_set_of_the_repository(shared_federation: Federation) -> None:
-    assert shared_federation.claviger("protoset").stdout == (PROTOS / "claviger.protoset").read_bytes()
+def test_the_program_writes_the_descriptor_set_of_the_repository(module_federation: Federation) -> None:
+    assert module_federation.claviger("protoset").stdout == (PROTOS / "claviger.protoset").read_bytes()
 
 
-def test_the_manual_s_grpcurl_commands_verify_the_node_and_work(federation: Federation) -> None:
+def test_the_manual_s_grpcurl_commands_verify_the_node_and_work(module_federation: Federation) -> None:
     grpcurl = shutil.which("grpcurl", path=os.pathsep.join([str(ROOT / ".build/grpcurl/bin"), *os.get_exec_path()]))
     if not grpcurl:
         pytest.skip("SKIPPED: there is no grpcurl; make deps-interop")
@@ -78,13 +78,13 @@ def test_the_manual_s_grpcurl_commands_verify_the_node_and_work(federation: Fede
     sections = [section for section in page.split("\n## ") if section.startswith(("# Clients\n", "grpcurl\n"))]
     blocks = re.findall(r"^```\n(.*?)^```$", "\n".join(sections), re.MULTILINE | re.DOTALL)
     setup = SETUP_LINE.sub("", blocks[0]).replace(" examples/", f" {ROOT}/examples/")
-    script = "".join(blocks[1:]).replace("127.0.0.1:7201", federation.endpoints()[WEST])
+    script = "".join(blocks[1:]).replace("127.0.0.1:7201", module_federation.endpoints()[WEST])
     assert "-insecure" not in script
-    federation.run("bash", "-euxo", "pipefail", "-c", setup)
-    insist(federation, "key", "show", "eu/acme/hello", *at(federation, WEST))
+    module_federation.run("bash", "-euxo", "pipefail", "-c", setup)
+    insist(module_federation, "key", "show", "eu/acme/hello", *at(module_federation, WEST))
 
     path = f'PATH="{os.path.dirname(grpcurl)}:$PATH"\n'
-    result = federation.run("bash", "-euxo", "pipefail", "-c", path + script)
+    result = module_federation.run("bash", "-euxo", "pipefail", "-c", path + script)
 
     for line in ["claviger.v1.KeyService", "grpc.health.v1.Health", '  "status": "SERVING"', "order 7"]:
         assert line in result.text.splitlines()

@@ -3,6 +3,7 @@
 import json
 import socket
 import ssl
+from collections.abc import Iterator
 from contextlib import closing
 from pathlib import Path
 
@@ -36,13 +37,31 @@ def api_port(federation: Federation, node: str = NODE) -> int:
     return int(federation.endpoints()[node].rpartition(":")[2])
 
 
-def with_key(federation: Federation) -> Supplier:
-    """Returns a supplier whom a policy allows `eu/acme/orders`, and who is no partner yet."""
+def create_key(federation: Federation) -> None:
     federation.allow(placement="eu", tenant="acme", actions=["use", "manage", "read"])
     federation.claviger("key", "create", "eu/acme/orders")
+
+
+def allowed_supplier(federation: Federation) -> Supplier:
+    """Returns a supplier whom a policy allows `eu/acme/orders`, and who is no partner yet."""
     supplier = Supplier(federation)
     supplier.allow("eu", "acme")
     return supplier
+
+
+@pytest.fixture(scope="module")
+def with_key(module_federation) -> Federation:
+    create_key(module_federation)
+    return module_federation
+
+
+@pytest.fixture
+def shop(with_key) -> Iterator[Federation]:
+    """A shared federation with the key `eu/acme/orders`. Each test finds it without partners."""
+    yield with_key
+    for partner in with_key.json("partner", "list", "eu"):
+        with_key.claviger("partner", "remove", "eu", partner["name"])
+    await_holders(with_key, "eu")
 
 
 def test_the_guide_works(programs):
@@ -62,7 +81,8 @@ def test_the_guide_works(programs):
 
 
 def test_a_renewal_and_a_revocation_end_what_they_take_away(federation):
-    supplier = with_key(federation)
+    create_key(federation)
+    supplier = allowed_supplier(federation)
     assert "check the spelling" in supplier.allow("eu", "acme").stderr
     former, port = supplier.identity(), api_port(federation)
     assert "UNKNOWN_CA" in tls_refusal(former, port, "h2")
@@ -93,14 +113,14 @@ def test_a_renewal_and_a_revocation_end_what_they_take_away(federation):
     wait_for("the caller is served after a restart", lambda: outcome(federation, renewed) == "ok")
 
 
-def test_no_session_of_a_partner_is_resumed(federation):
-    supplier = with_key(federation)
+def test_no_session_of_a_partner_is_resumed(shop):
+    supplier = allowed_supplier(shop)
     supplier.add("eu")
     context = tls_settings(supplier.identity())
     context.set_alpn_protocols(["h2"])
 
     def visit_with(session: ssl.SSLSession | None) -> ssl.SSLSession | None:
-        plain = socket.create_connection((HOST, api_port(federation)), PATIENCE_SECONDS)
+        plain = socket.create_connection((HOST, api_port(shop)), PATIENCE_SECONDS)
         with context.wrap_socket(plain, session=session) as connection:
             assert connection.recv(1) and not connection.session_reused
             return connection.session
@@ -108,47 +128,46 @@ def test_no_session_of_a_partner_is_resumed(federation):
     session = visit_with(None)
     assert session and session.has_ticket
     visit_with(session)
-    federation.claviger("partner", "remove", "eu", supplier.name)
-    await_holders(federation, "eu")
+    shop.claviger("partner", "remove", "eu", supplier.name)
+    await_holders(shop, "eu")
     with pytest.raises(ssl.SSLError, match="UNKNOWN_CA"):
         visit_with(session)
 
 
-def test_a_partner_keeps_nobody_from_being_locked_out(federation):
-    supplier = Supplier(federation)
+def test_a_partner_keeps_nobody_from_being_locked_out(shop):
+    supplier = Supplier(shop)
     supplier.add("eu")
     statements = [
-        {"id": "ours", "effect": "forbid", "principals": [federation.operator], "actions": ["putPolicy"]},
+        {"id": "ours", "effect": "forbid", "principals": [shop.operator], "actions": ["putPolicy"]},
         {"id": "theirs", "effect": "allow", "principals": [supplier.principal], "actions": ["putPolicy"]},
     ]
-    (federation.folder / "lock.json").write_text(json.dumps({"statements": statements}))
-    assert "nobody could change" in federation.claviger("policy", "put", "eu", "lock", "lock.json", check=False).stderr
+    (shop.folder / "lock.json").write_text(json.dumps({"statements": statements}))
+    assert "nobody could change" in shop.claviger("policy", "put", "eu", "lock", "lock.json", check=False).stderr
 
 
-def test_a_partners_confined_authority_stays_confined(federation):
-    supplier = with_key(federation)
+def test_a_partners_confined_authority_stays_confined(shop):
+    supplier = allowed_supplier(shop)
     node = f"spiffe://{supplier.domain}/region/paris/node/paris"
 
     def identity(scope: str, uri: str) -> Path:
-        authority = federation.folder / scope.replace(" ", "")
+        authority = shop.folder / scope.replace(" ", "")
         if not authority.exists():
-            federation.claviger(
-                "ca", "init", "--dir", str(authority), "--trust-domain", supplier.domain, *scope.split()
-            )
+            shop.claviger("ca", "init", "--dir", str(authority), "--trust-domain", supplier.domain, *scope.split())
             supplier.add("eu", as_issuer(authority, authority))
         return supplier.identity(uri, chain=[authority])
 
-    assert outcome(federation, identity("--jurisdiction EU", supplier.principal)) == "ok"
-    assert outcome(federation, identity("--jurisdiction US", supplier.principal)) == "permissionDenied"
-    assert outcome(federation, identity("--callers-only", supplier.principal)) == "ok"
-    assert tls_refusal(identity("--callers-only", node), api_port(federation), "h2")
+    assert outcome(shop, identity("--jurisdiction EU", supplier.principal)) == "ok"
+    assert outcome(shop, identity("--jurisdiction US", supplier.principal)) == "permissionDenied"
+    assert outcome(shop, identity("--callers-only", supplier.principal)) == "ok"
+    assert tls_refusal(identity("--callers-only", node), api_port(shop), "h2")
 
 
 def test_a_partner_gets_nothing_at_a_kmip_port_at_another_node_at_a_signer_or_from_a_console(
     own_kmip_site, start_console
 ):
     federation = own_kmip_site.federation
-    supplier = with_key(federation)
+    create_key(federation)
+    supplier = allowed_supplier(federation)
     supplier.add("eu")
     identity = supplier.identity()
     own_kmip_site.claviger(f"kmip bind eu till --tenant acme --principal {supplier.principal}")
@@ -168,19 +187,19 @@ def test_a_partner_gets_nothing_at_a_kmip_port_at_another_node_at_a_signer_or_fr
     assert console.call("approvals/history", placement="eu")["error"]["code"] == "permissionDenied"
 
 
-def test_a_plugin_uses_a_key_of_a_federation_that_has_it_as_a_partner(federation):
-    supplier = with_key(federation)
+def test_a_plugin_uses_a_key_of_a_federation_that_has_it_as_a_partner(shop):
+    supplier = allowed_supplier(shop)
     supplier.add("eu")
     identity = supplier.identity()
     (identity / "ca.pem").write_bytes((supplier.authority / "cert.pem").read_bytes())
-    configuration = {"key": "eu/acme/orders", "identity": str(identity), "trust": str(describe(federation, "eu"))}
-    endpoints = {"endpoints": list(federation.endpoints().values())}
-    plugin = Plugin(federation.programs, stem=federation.folder / "plugin", configuration=configuration | endpoints)
+    configuration = {"key": "eu/acme/orders", "identity": str(identity), "trust": str(describe(shop, "eu"))}
+    endpoints = {"endpoints": list(shop.endpoints().values())}
+    plugin = Plugin(shop.programs, stem=shop.folder / "plugin", configuration=configuration | endpoints)
     try:
         plugin.start()
         wait_for(
             "the plugin encrypts",
-            lambda: search(federation, "eu", "--action", "encrypt", "--principal", supplier.principal),
+            lambda: search(shop, "eu", "--action", "encrypt", "--principal", supplier.principal),
         )
     finally:
         plugin.kill()
@@ -239,8 +258,8 @@ def test_a_restore_brings_partners_back_but_no_removed_one_and_no_dropped_author
     assert outcome(federation, renewed.identity(chain=[successor])) == "ok"
 
 
-def test_a_wrong_file_is_refused_with_its_cause_and_changes_nothing(federation, partners):
-    supplier = Supplier(federation)
+def test_a_wrong_file_is_refused_with_its_cause_and_changes_nothing(shop, partners):
+    supplier = Supplier(shop)
     good = json.loads(partners.bank_file.read_text())
 
     def pem(*folders: Path) -> str:
@@ -263,7 +282,7 @@ def test_a_wrong_file_is_refused_with_its_cause_and_changes_nothing(federation, 
         (supplier.authority / "key.pem").read_text(): "contains a private key",
         pem(supplier.authority) + (supplier.authority / "key.pem").read_text(): "contains a private key",
         "-----BEGIN PKCS7-----\nAAAA\n-----END PKCS7-----\n": "openssl pkcs7 -print_certs",
-        pem(supplier.authority, Supplier(federation).authority): "several trust domains",
+        pem(supplier.authority, Supplier(shop).authority): "several trust domains",
         pem(supplier.identity()): "is not that of an authority",
         pem(supplier.new_authority(days=(-9, -1))): "expired on",
         pem(nameless): "specify --trust-domain",
@@ -282,11 +301,11 @@ def test_a_wrong_file_is_refused_with_its_cause_and_changes_nothing(federation, 
         edited(endpoints=["127.0.0.1:1\n  operated under: EU"]): "each as host:port",
         edited(endpoints=["nowhere"]): "is not host:port",
     }
-    file = federation.folder / "wrong.partner"
+    file = shop.folder / "wrong.partner"
     add = ["partner", "add", "eu", "bank", str(file)]
     for text, cause in texts.items():
         file.write_text(text, encoding="utf-8")
-        result = federation.claviger(*add, "--operated-under", "EU", check=False)
+        result = shop.claviger(*add, "--operated-under", "EU", check=False)
         assert result.code == 1 and cause in result.stderr, (cause, result.stderr)
 
     file.write_text(edited(), encoding="utf-8")
@@ -298,10 +317,10 @@ def test_a_wrong_file_is_refused_with_its_cause_and_changes_nothing(federation, 
         "--operated-under EU --fingerprint sha256:0f": "--fingerprint has the form",
     }
     for line, cause in options.items():
-        assert cause in federation.claviger(*add, *line.split(), check=False).stderr, line
-    assert federation.json("partner", "list", "eu") == []
+        assert cause in shop.claviger(*add, *line.split(), check=False).stderr, line
+    assert shop.json("partner", "list", "eu") == []
 
     named = ["partner", "add", "eu", "one", str(nameless / "cert.pem"), "--trust-domain", "one.example"]
-    federation.claviger(*named)
+    shop.claviger(*named)
     twin = [word.replace("one", "two") if word.startswith("one") else word for word in named]
-    assert "the partner one has the key sha256:" in federation.claviger(*twin, check=False).stderr
+    assert "the partner one has the key sha256:" in shop.claviger(*twin, check=False).stderr

@@ -3,16 +3,25 @@
 from contextlib import closing
 from pathlib import Path
 
+import pytest
 from cryptography import x509
 from cryptography.hazmat.primitives.asymmetric import rsa
 from grpc_calls import Connection
 from kmip_site import write_certificate
 from partner_callers import AUTHORITY, Supplier, await_holders, der, tls_refusal, uri_name
 
-from local_federation import Federation, wait_for
+from local_federation import ROOT, Federation, wait_for
 
 NODE = "eu-west"
 KEY = "eu/acme/orders"
+# The only key that exists.
+INVOICES = "eu/acme/invoices"
+
+
+@pytest.fixture
+def federation(module_federation) -> Federation:
+    """The tests share it, and each keeps to a supplier of its own."""
+    return module_federation
 
 
 def added(federation: Federation) -> Supplier:
@@ -23,7 +32,7 @@ def added(federation: Federation) -> Supplier:
 
 
 def encrypts(connection: Connection) -> bool:
-    return connection.call("Encrypt", "partner", {"key": KEY, "plaintext": b"x"}).outcome == "ok"
+    return connection.call("Encrypt", "partner", {"key": INVOICES, "plaintext": b"x"}).outcome == "ok"
 
 
 def is_served(federation: Federation, identity: Path) -> bool:
@@ -33,7 +42,7 @@ def is_served(federation: Federation, identity: Path) -> bool:
 
 def test_a_revoked_intermediate_shuts_out_its_callers_and_no_others(federation):
     federation.allow(placement="eu", tenant="acme", actions=["manage"])
-    federation.claviger("key", "create", KEY)
+    federation.claviger("key", "create", INVOICES)
     supplier = added(federation)
     upper = supplier.new_authority(issuer=supplier.authority)
     lower = supplier.new_authority(issuer=upper)
@@ -50,7 +59,9 @@ def test_a_revoked_intermediate_shuts_out_its_callers_and_no_others(federation):
         federation.claviger("ca", "unrevoke", *subject)
 
 
-def test_adding_and_the_doctor_name_authorities_that_admit_nobody(federation):
+def test_adding_and_the_doctor_name_authorities_that_admit_nobody(start_federation):
+    # The refusals of other tests would be in the log of a shared node.
+    federation = start_federation(ROOT / "topology/three.yaml")
     supplier = added(federation)
     port = int(federation.endpoints()[NODE].rpartition(":")[2])
     extensions = [AUTHORITY, uri_name(f"spiffe://{supplier.domain}")]

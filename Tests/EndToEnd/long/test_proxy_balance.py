@@ -2,6 +2,7 @@
 
 import pytest
 from aws_site import HOLDERS, refused, three_nodes
+from conftest import start
 from grpc_calls import search
 from vault_site import VaultSite
 
@@ -11,9 +12,9 @@ NEAR = {"eu-west", "eu-central"}
 PLAINTEXT = {"plaintext": "YQ=="}
 
 
-@pytest.fixture
-def site(start_federation, tmp_path):
-    file = three_nodes(tmp_path)
+@pytest.fixture(scope="module")
+def site(programs, request, tmp_path_factory):
+    file = three_nodes(tmp_path_factory.mktemp("balance"))
     text = file.read_text(encoding="utf-8")
     for old, new in (
         ("  eu-central: {cloud: gcp, jurisdictions: [EU]}\n", ""),
@@ -23,7 +24,7 @@ def site(start_federation, tmp_path):
         assert old in text
         text = text.replace(old, new)
     file.write_text(text, encoding="utf-8")
-    site = VaultSite(start_federation(file))
+    site = VaultSite(start(programs, file, request))
     wait_for("all nodes serve", lambda: all(site.request(node, "GET", "/healthz/eu")[0] == 200 for node in HOLDERS))
     return site
 
