@@ -79,7 +79,7 @@ def await_refusal(federation: Federation, words: str, *arguments: str, stdin: by
         assert result.code != 0, result.stdout
         return words in result.stderr
 
-    wait_for(f"`claviger {' '.join(arguments)}` is refused with '{words}'", is_refused)
+    wait_for(f"`claviger {' '.join(arguments)}` is refused with '{words}'", is_refused, steady=True)
 
 
 def await_voters(federation: Federation, group: str, count: int = 3) -> None:

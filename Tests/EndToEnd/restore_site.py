@@ -50,7 +50,7 @@ class RestoreSite:
 
     def told(self, line: str, text: str, *, stdin: bytes = b"") -> None:
         """Waits until a command fails with the text. A short time limit may end it before a node has answered."""
-        wait_for(f"`{line}` says {text!r}", lambda: text in self.refusal(line, stdin=stdin))
+        wait_for(f"`{line}` says {text!r}", lambda: text in self.refusal(line, stdin=stdin), steady=True)
 
     def issue(self, name: str) -> str:
         """Makes the identity of a workload in the folder of its name."""

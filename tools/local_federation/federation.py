@@ -36,6 +36,7 @@ class Federation:
         self.trust_domain = TRUST_DOMAIN
         self.ports = Ports()
         self._plugin_count = 0
+        self._endpoints_by_topology: dict[bytes, dict[str, str]] = {}
         self._cleanup = ExitStack()
         self._cleanup.callback(shutil.rmtree, self.folder)
         self._cleanup.callback(self.ports.close)
@@ -102,7 +103,13 @@ class Federation:
 
     def endpoints(self) -> dict[str, str]:
         """Returns the address at which each node serves callers."""
-        return {node["node"]: f"{HOST}:{node['apiPort']}" for node in self.json("local", "status")}
+        # Tests ask for each connection, but the answer changes only with the file that `claviger local` last used.
+        last_used = (self.directory / "topology").read_text(encoding="utf-8").removesuffix("\n")
+        topology = (self.folder / last_used).read_bytes()
+        if topology not in self._endpoints_by_topology:
+            nodes = self.json("local", "status")
+            self._endpoints_by_topology[topology] = {node["node"]: f"{HOST}:{node['apiPort']}" for node in nodes}
+        return dict(self._endpoints_by_topology[topology])
 
     def leader(self, placement: str) -> str | None:
         """Returns the node that leads the placement, or None during an election."""

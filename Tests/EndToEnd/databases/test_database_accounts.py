@@ -238,7 +238,7 @@ def test_a_program_that_hangs_with_the_lock_is_replaced_and_revives_nothing(shop
         for _ in range(3):
             pool.submit(keep_busy)
         try:
-            wait_for("the program is stopped with the lock", is_stopped_with_the_lock)
+            wait_for("the program is stopped with the lock", is_stopped_with_the_lock, steady=True)
         finally:
             is_done.set()
         twin = shop.program().start()

@@ -95,7 +95,7 @@ def test_the_file_of_the_agent_always_has_an_account_that_works_across_the_loss_
                     ends.add(found.data["expire_time"])
                 return login != first and first[0] not in database.accounts()
 
-            wait_for("the first account is gone", has_outlived_the_first_account)
+            wait_for("the first account is gone", has_outlived_the_first_account, steady=True)
             assert len(ends) > 1, "the lease was never renewed"
         finally:
             agent.kill()

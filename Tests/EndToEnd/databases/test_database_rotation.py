@@ -54,7 +54,7 @@ def test_two_programs_that_die_keep_to_one_schedule(shop):
         seen[version] = login
         return version > 10
 
-    wait_for("ten rotations are done", has_seen_ten_rotations)
+    wait_for("ten rotations are done", has_seen_ten_rotations, steady=True)
     for program in programs:
         program.kill()
     assert all(login["username"] == rotation["accounts"][(version - 1) % 2] for version, login in seen.items())
