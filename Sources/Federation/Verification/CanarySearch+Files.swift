@@ -14,8 +14,12 @@ package struct CanaryFindings: Sendable, Equatable {
     package var files = 0
     package var bytes = 0
     package var hits: [Hit] = []
+    private let needsAll: Bool
 
-    package init() {}
+    /// - Parameter needsAll: false if one hit answers the question. The search then ends soon after the first.
+    package init(needsAll: Bool = true) { self.needsAll = needsAll }
+
+    fileprivate var isEnough: Bool { !needsAll && !hits.isEmpty }
 }
 
 extension CanarySearch {
@@ -35,7 +39,9 @@ extension CanarySearch {
         }
         switch information.st_mode & S_IFMT {
         case S_IFDIR:
-            for name in try Self.names(in: path) { try search("\(path)/\(name)", into: &findings) }
+            for name in try Self.names(in: path) where !findings.isEnough {
+                try search("\(path)/\(name)", into: &findings)
+            }
         case S_IFREG:
             try searchFile(path, into: &findings)
         default:
@@ -72,7 +78,7 @@ extension CanarySearch {
         var buffer = [UInt8](repeating: 0, count: (1 << 20) + overlap)
         var kept = 0
         var offset = 0
-        while true {
+        while !findings.isEnough {
             let room = buffer.count - kept
             let count = buffer.withUnsafeMutableBytes { bytes in
                 Glibc.read(file, bytes.baseAddress?.advanced(by: kept), room)

@@ -18,16 +18,21 @@ package struct CanarySearch: Sendable {
     }
 
     package let patterns: [Pattern]
-    /// The patterns by their first two bytes.
-    private let starts: [[Int]]
+    /// The patterns by their first four bytes. Two would not do: the names of all keys begin like those of regions.
+    private let starts: [UInt32: [Int]]
+    /// Whether any pattern has these first two bytes. Nearly all places fail this test, which is the cheapest.
+    private let isStart: [Bool]
 
     package init(patterns: [Pattern]) {
         self.patterns = patterns
-        var starts = [[Int]](repeating: [], count: 1 << 16)
+        var starts: [UInt32: [Int]] = [:]
+        var isStart = [Bool](repeating: false, count: 1 << 16)
         for (index, pattern) in patterns.enumerated() {
-            starts[Int(pattern.bytes[0]) << 8 | Int(pattern.bytes[1])].append(index)
+            starts[pattern.bytes.withUnsafeBytes { $0.loadUnaligned(as: UInt32.self) }, default: []].append(index)
+            isStart[Int(pattern.bytes[0]) << 8 | Int(pattern.bytes[1])] = true
         }
         self.starts = starts
+        self.isStart = isStart
     }
 
     /// The bytes of the longest pattern.
@@ -36,9 +41,11 @@ package struct CanarySearch: Sendable {
     /// Every place where a pattern stands, in the order of the places.
     package func hits(in bytes: UnsafeRawBufferPointer) -> [(pattern: Pattern, offset: Int)] {
         var hits: [(pattern: Pattern, offset: Int)] = []
-        guard bytes.count >= 2 else { return hits }
-        for offset in 0..<bytes.count - 1 {
-            let candidates = starts[Int(bytes[offset]) << 8 | Int(bytes[offset + 1])]
+        guard bytes.count >= 4 else { return hits }
+        for offset in 0..<bytes.count - 3 where isStart[Int(bytes[offset]) << 8 | Int(bytes[offset + 1])] {
+            guard let candidates = starts[bytes.loadUnaligned(fromByteOffset: offset, as: UInt32.self)] else {
+                continue
+            }
             for index in candidates {
                 let wanted = patterns[index].bytes
                 guard offset + wanted.count <= bytes.count else { continue }

@@ -27,6 +27,13 @@ struct RunCommand: AsyncParsableCommand {
     @Option(help: "What this program was built from; stands in the report.")
     var commit: String?
 
+    @Flag(
+        help: """
+            Judge only what needs no idle machine, so that other work may run meanwhile. Times and rates are reported \
+            and not judged. A skipped scenario fails the command.
+            """)
+    var withoutBounds = false
+
     @Flag(help: "Leave the folders with disks and logs of each run in place.")
     var keep = false
 
@@ -43,8 +50,8 @@ struct RunCommand: AsyncParsableCommand {
             throw ExitCode(try Self.lookBehind() ? status : max(status, 1))
         }
         let settings = ChaosCampaign.Settings(
-            runs: runs, seed: seed, reportFolder: report, keeps: keep, version: commit ?? "",
-            command: CommandLine.arguments)
+            runs: runs, seed: seed, strictness: withoutBounds ? .withoutBounds : .withBounds, reportFolder: report,
+            keeps: keep, version: commit ?? "", command: CommandLine.arguments)
         let isVerbose = verbose
         let campaign = ChaosCampaign(chosen, settings: settings) { line in
             if isVerbose || !line.hasPrefix("  ") || line.hasPrefix("  run ") || line.hasPrefix("  skipped")

@@ -21,6 +21,7 @@ struct CanarySearchTests {
         #expect(try Self.offsets(["needle"], in: "needl") == [])
         #expect(try Self.offsets(["needle"], in: "a needle") == [2])
         #expect(try Self.offsets(["needle"], in: "") == [])
+        #expect(try Self.offsets(["last", "lastly"], in: "at last") == [3])
     }
 
     @Test func `what is too short to mean anything is no pattern`() {
@@ -63,6 +64,16 @@ struct CanarySearchTests {
         #expect(findings.bytes == text.utf8.count + 7)
         #expect(findings.hits.map(\.offset) == [nil, border])
         #expect(findings.hits.map(\.label) == ["canary-name", "canary-text"])
+    }
+
+    @Test func `a search that needs one hit ends with the first file that has one`() throws {
+        let scratch = try TemporaryFolder()
+        for (name, text) in [("a", "nothing"), ("b", "canary"), ("c", "canary")] {
+            try PrivateFile.write(text, to: "\(scratch.path)/\(name)")
+        }
+        var findings = CanaryFindings(needsAll: false)
+        try CanarySearch(patterns: [try Self.pattern("canary")]).search(scratch.path, into: &findings)
+        #expect(findings.hits.map(\.path) == ["\(scratch.path)/b"])
     }
 
     @Test func `a tree that is not there is clean`() throws {

@@ -136,8 +136,8 @@ package struct RunRecord: Sendable {
     package var partner: PartnerRun?
     /// Of the placements that were restored or recovered, after the load.
     package var replicas: [ReplicaDigest] = []
-    /// Whatever kept the run from being what the scenario says: it does not pass then.
-    package var mishaps: [String] = []
+    /// Whatever kept the run from being what the scenario says.
+    package var mishaps: [Mishap] = []
     /// How far times can be trusted.
     package var stalls = MachineMonitor.Stalls()
 

@@ -333,7 +333,7 @@ package final class FaultInjector: Sendable {
     }
 
     private func attempt(_ what: String, _ body: () async throws -> Void) async {
-        do { try await body() } catch { recorder.mishap("\(what) did not come back: \(error)") }
+        do { try await body() } catch { recorder.mishap(.failedStep, "\(what) did not come back: \(error)") }
     }
 }
 

@@ -49,8 +49,10 @@ package final class RunRecorder: Sendable {
 
     func change(_ body: (inout RunRecord) -> Void) { state.withLock { body(&$0.record) } }
 
-    /// The run is not what the scenario says, and so does not pass.
-    func mishap(_ text: String) { state.withLock { $0.record.mishaps.append(text) } }
+    /// The run is not what the scenario says.
+    func mishap(_ kind: Mishap.Kind, _ text: String) {
+        state.withLock { $0.record.mishaps.append(Mishap(kind, text)) }
+    }
 
     /// A fault is about these from now on, until `relieve` with the number that this returns.
     func affect(regions: [String] = [], nodes: [String] = [], at time: Int64) -> Int {

@@ -4,19 +4,25 @@ package struct ScenarioRun: Sendable {
     package let seed: UInt64
     /// Lies on the disk that the nodes use.
     private let folder: String
+    private let waitsForDoctor: Bool
     /// Told one line for each step.
     private let progress: @Sendable (String) -> Void
     /// How late it may be known whom a fault is about: later it is another scenario.
     private static let latest = Duration.seconds(2)
     /// How long the load goes on at least with what a change has left.
     private static let afterChange = Duration.seconds(1)
+    /// A node that has a successor stops within this time. The next one is not kept waiting for longer.
+    private static let handOverTime = Duration.milliseconds(300)
 
+    /// - Parameter waitsForDoctor: whether a fault lasts until the doctor has answered, even beyond its time.
     package init(
-        _ scenario: Scenario, seed: UInt64, folder: String, progress: @escaping @Sendable (String) -> Void = { _ in }
+        _ scenario: Scenario, seed: UInt64, folder: String, waitsForDoctor: Bool = false,
+        progress: @escaping @Sendable (String) -> Void = { _ in }
     ) {
         self.scenario = scenario
         self.seed = seed
         self.folder = folder
+        self.waitsForDoctor = waitsForDoctor
         self.progress = progress
     }
 
@@ -26,6 +32,7 @@ package struct ScenarioRun: Sendable {
         do {
             progress("start")
             try await system.start()
+            progress("prepare the loads")
             try await session.loads.prepare()
             for case .storm(let placement, _, let seeds) in scenario.schedule.map(\.fault) {
                 try await session.loads.prepareStorm(placement: placement, seeds: seeds)
@@ -35,14 +42,16 @@ package struct ScenarioRun: Sendable {
             try await session.run(starting: system.nodes) { try await performSchedule(session) }
             await inspect(session)
         } catch {
-            session.recorder.mishap("\(error)")
+            session.recorder.mishap(.failedStep, "\(error)")
         }
         let end = system.now
         progress("close connections")
         await session.end()
         var record = session.record(until: end)
         record.operations = system.operations
-        record.mishaps += record.unexpectedEnds + record.overtakenDoctorRuns + record.untriedFences
+        record.mishaps += record.unexpectedEnds.map { Mishap(.unexpectedEnd, $0) }
+        record.mishaps += record.overtakenDoctorRuns.map { Mishap(.overtakenDoctor, $0) }
+        record.mishaps += record.untriedFences.map { Mishap(.untriedFence, $0) }
         return record
     }
 
@@ -50,16 +59,18 @@ package struct ScenarioRun: Sendable {
 
     private func performSchedule(_ session: ScenarioSession) async throws {
         let monitor = MachineMonitor()
+        let order = DoctorOrder(waitsForDoctor ? scenario.schedule : [])
         let began = ContinuousClock.now
         monitor.start(folder: folder)
         await withDiscardingTaskGroup { group in
-            group.addTask { await performChanges(from: began, session) }
-            for step in scenario.schedule {
+            group.addTask { await performChanges(from: began, session, order) }
+            for (place, step) in scenario.schedule.enumerated() {
                 if case .change = step.fault { continue }
                 try? await Task.sleep(until: began + step.at, clock: .continuous)
+                await order.wait(before: step.at)
                 if Task.isCancelled { return }
                 let isReady = Gate()
-                group.addTask { await perform(step, from: began, session, begun: isReady) }
+                group.addTask { await perform(stepAt: place, from: began, session, order, begun: isReady) }
                 // The next fault may be about the same: whom this one means must be known by then.
                 await isReady.wait(atMost: .seconds(2))
             }
@@ -73,39 +84,47 @@ package struct ScenarioRun: Sendable {
     }
 
     /// Makes one change after the other, and none after one that failed. The load lasts until all are through.
-    private func performChanges(from began: ContinuousClock.Instant, _ session: ScenarioSession) async {
+    private func performChanges(
+        from began: ContinuousClock.Instant, _ session: ScenarioSession, _ order: DoctorOrder
+    ) async {
         for step in scenario.schedule {
             guard case .change = step.fault else { continue }
             do {
                 try await Task.sleep(until: began + step.at, clock: .continuous)
+                await order.wait(before: step.at)
                 let words = try await session.injector.begin(step.fault).words
                 session.recorder.note(RunRecord.Event(at: session.system.now, .note, "done: \(words)"))
                 progress(words)
                 try await Task.sleep(for: Self.afterChange)
             } catch {
-                return session.recorder.mishap("at \(step.at): \(error)")
+                return session.recorder.mishap(.failedStep, "at \(step.at): \(error)")
             }
             session.recorder.change { $0.scenario.length = max($0.scenario.length, .now - began) }
         }
     }
 
     private func perform(
-        _ step: ScheduledFault, from began: ContinuousClock.Instant, _ session: ScenarioSession, begun gate: Gate
+        stepAt place: Int, from began: ContinuousClock.Instant, _ session: ScenarioSession, _ order: DoctorOrder,
+        begun gate: Gate
     ) async {
+        let step = scenario.schedule[place]
         do {
             let begun = try await session.injector.begin(step.fault, onPlaced: gate.open)
+            order.complete(stepAt: place)
             progress(begun.words)
             // Whom it is about may take a while to find out; it lasts as long all the same.
             let late = ContinuousClock.now - (began + step.at)
             if gate.openedLate(by: Self.latest, after: began + step.at) {
-                session.recorder.mishap("at \(step.at): began \(late) late")
+                session.recorder.mishap(.lateFault, "at \(step.at): began \(late) late")
             }
             guard let time = step.lasting else { return }
             try? await Task.sleep(until: began + step.at + max(.zero, late) + time, clock: .continuous)
+            await order.wait(before: step.at + time)
             try await session.injector.end(begun)
         } catch {
             gate.open()
-            session.recorder.mishap("at \(step.at): \(error)")
+            order.complete(stepAt: place)
+            session.recorder.mishap(.failedStep, "at \(step.at): \(error)")
         }
     }
 
@@ -144,7 +163,7 @@ package struct ScenarioRun: Sendable {
             let replicas = try await system.replicaDigests()
             recorder.change { $0.replicas = replicas }
             progress("stop the nodes")
-            try await system.stop(system.nodes)
+            try await stopInTurn(system)
             progress("read the audit logs")
             let (rows, unreadable) = try await system.auditRows()
             recorder.change { record in
@@ -152,7 +171,22 @@ package struct ScenarioRun: Sendable {
                 record.unreadableAudits.formUnion(unreadable)
             }
         } catch {
-            recorder.mishap("\(error)")
+            recorder.mishap(.failedStep, "\(error)")
+        }
+    }
+
+    /// Leaders that stop together keep each other's quorum, find no successor, and wait for all of their five seconds.
+    /// In turn they hand over at once, and only the last one of a group waits until it notices that it is alone.
+    private func stopInTurn(_ system: any SystemUnderTest) async throws {
+        try await withThrowingDiscardingTaskGroup { group in
+            for node in system.nodes {
+                let hasStopped = Gate()
+                group.addTask {
+                    defer { hasStopped.open() }
+                    try await system.stop([node])
+                }
+                await hasStopped.wait(atMost: Self.handOverTime)
+            }
         }
     }
 }

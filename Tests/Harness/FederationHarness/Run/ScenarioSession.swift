@@ -43,7 +43,7 @@ package final class ScenarioSession: Sendable {
         }
         let record = record(until: system.now)
         await end()
-        if let mishap = record.mishaps.first { throw TestFailure(mishap) }
+        if let mishap = record.mishaps.first { throw TestFailure(mishap.text) }
         return record
     }
 

@@ -116,6 +116,27 @@ package enum Measure: String, Sendable, CaseIterable, Codable {
 
     package var isMoreBetter: Bool { unit == .share || [.nodesEnded, .turnovers, .waitingEpochs].contains(self) }
 
+    /// Whether other work on the machine can make the figure miss a bound that Claviger keeps.
+    ///
+    /// Failed calls are not among those figures: each call has seconds of time, and its client tries other nodes.
+    package var needsIdleMachine: Bool {
+        switch self {
+        case .writesBack, .cryptoGap, .affectedCryptoGap, .longestCrypto, .kubernetesGap, .minorityServes,
+            .revocationLag, .nodeReady, .firstCrypto, .refusalAfterFull, .stormTime, .stormLongestCall, .auditLoss,
+            .auditLag, .pausedRTO, .drillRTO, .killedDrillRTO, .partnerLag:
+            true
+        // These are rates, or ratios of times.
+        case .secondsWithWrites, .secondsWithCrypto, .termsPerMinute, .goodput, .ordinaryShare, .drillAgreement,
+            .partnerServes:
+            true
+        // These count what fits into a time.
+        case .turnovers, .waitingEpochs, .auditLostRecords: true
+        case .writeErrors, .cryptoErrors, .affectedCryptoErrors, .kubernetesErrors, .stormErrors, .writers,
+            .nodesEnded, .leaks, .lostWrites, .violations, .unknownHistories, .auditMismatches:
+            false
+        }
+    }
+
     /// What must hold in every run of Claviger whatever the file says.
     package static let always: [Expectation] = [
         Expectation(.lostWrites, 0), Expectation(.violations, 0), Expectation(.auditMismatches, 0),

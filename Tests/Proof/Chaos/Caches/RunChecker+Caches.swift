@@ -24,8 +24,10 @@ extension RunChecker {
         }
         if run.lastServed ?? .min <= scheduled { report(.unanswered, "no cache has outlasted the destruction") }
         if run.lastRefused ?? .min <= promised { report(.unanswered, "no cache was asked after the receipt's date") }
-        if run.peak < churn.sidecars || run.killed < churn.sidecars - CacheChurn.fewest {
-            report(.unanswered, "\(run.peak) sidecars have served at a time, and \(run.killed) were killed")
-        }
+        let isEachKilled = run.killed >= churn.sidecars - CacheChurn.fewest
+        if isEachKilled, run.peak >= churn.sidecars { return }
+        let counts = "\(run.peak) sidecars have served at a time, and \(run.killed) were killed"
+        // On a busy machine the first sidecars are killed before the last ones serve.
+        if isEachKilled, run.peak > CacheChurn.fewest { reportShortfall(counts) } else { report(.unanswered, counts) }
     }
 }

@@ -67,4 +67,6 @@ package struct Finding: Sendable, Codable, Equatable {
     package var text: String
     /// Numbers of the calls concerned, in order.
     package var calls: [Int] = []
+    /// Whether other work on the machine can cause it. That is never so for a violation.
+    package var needsIdleMachine = false
 }

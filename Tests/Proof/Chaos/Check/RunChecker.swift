@@ -20,6 +20,11 @@ struct RunChecker {
         findings.append(Finding(kind: kind, text: text, calls: calls.sorted()))
     }
 
+    /// Reports that the run did less than its scenario asks for, as it may on a busy machine.
+    mutating func reportShortfall(_ text: String) {
+        findings.append(Finding(kind: .unanswered, text: text, needsIdleMachine: true))
+    }
+
     /// Calls of these loads, grouped by subject and sorted by start.
     private func calls(of loads: [Load.Kind]) -> [(subject: String, calls: [RecordedCall])] {
         Dictionary(grouping: record.calls.filter { loads.contains($0.load) }, by: \.subject)

@@ -5,6 +5,8 @@ package import FederationHarness
 package struct Judgement: Sendable, Equatable {
     /// In the order of the checks.
     package let findings: [Finding]
+    /// The findings that the run is not held to. No figure counts them.
+    package let unjudged: [Finding]
     /// In the measures' units; without those that the run says nothing about.
     package let figures: [Measure: Double]
 
@@ -13,7 +15,10 @@ package struct Judgement: Sendable, Equatable {
     /// - Parameter staleness: how old the state may be that a placement's nodes serve from; 60 s, the default of
     /// placements, where it is absent.
     /// - Parameter budget: how many steps the search for an order of the calls about one object may take.
-    package init(of record: RunRecord, staleness: [String: Duration] = [:], budget: Int = 1_500_000) {
+    package init(
+        of record: RunRecord, staleness: [String: Duration] = [:], budget: Int = 1_500_000,
+        strictness: Strictness = .withBounds
+    ) {
         let bounds = StalenessBounds(staleness, schedule: record.scenario.schedule)
         let disabled = DisabledTimes.all(record)
         var checker = RunChecker(record.withoutDeclaredLoss, staleness: bounds, disabled: disabled)
@@ -35,7 +40,8 @@ package struct Judgement: Sendable, Equatable {
         checker.checkAudit(of: record)
         for leak in record.leaks { checker.report(.leak, leak) }
         for problem in record.turnoverProblems { checker.report(.turnover, problem) }
-        findings = checker.findings
+        findings = checker.findings.filter { strictness.judges(needsIdleMachine: $0.needsIdleMachine) }
+        unjudged = checker.findings.filter { !strictness.judges(needsIdleMachine: $0.needsIdleMachine) }
 
         var figures = RunFigures(record, staleness: bounds, disabled: disabled).values
         figures[.minorityServes] = longestIsolated.map(RunTime.seconds)

@@ -14,6 +14,8 @@ package struct ChaosReport: Sendable, Codable, Equatable {
     package var version: String
     /// The command line.
     package var command: [String]
+    /// What the runs were held to.
+    package var strictness = Strictness.withBounds
     /// In the order of the runs.
     package var scenarios: [ScenarioReport] = []
     /// Processes and mounts that outlived their run, a line each.
@@ -26,11 +28,15 @@ package struct ChaosReport: Sendable, Codable, Equatable {
         self.command = command
     }
 
-    /// Whether something ran, nothing failed and nothing was left behind.
+    /// Whether something ran, nothing failed and nothing was left behind. Without bounds, a skip fails too.
     package var passed: Bool {
-        leftBehind.isEmpty && scenarios.contains { $0.verdict == .passed }
-            && scenarios.allSatisfy { $0.verdict != .failed }
+        let accepted: [ScenarioReport.Verdict] = strictness == .withBounds ? [.passed, .skipped] : [.passed]
+        let verdicts = scenarios.map(\.verdict)
+        return leftBehind.isEmpty && verdicts.contains(.passed) && verdicts.allSatisfy(accepted.contains)
     }
+
+    /// What every form of the report says beside the verdict of runs without bounds.
+    static let withoutBoundsNotice = "bounds on times and rates were not judged"
 
     var runs: Int { scenarios.reduce(0) { $0 + $1.runs.count } }
 

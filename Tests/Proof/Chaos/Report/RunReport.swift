@@ -10,6 +10,8 @@ package struct RunReport: Sendable, Codable, Equatable {
     package var findings: [ReportFinding] = []
     /// Reasons why the run was not what the scenario says.
     package var mishaps: [String] = []
+    /// Findings and mishaps that a busy machine explains, if the run was not held to them.
+    package var unjudged: [String] = []
     package var events: [ReportEvent] = []
     /// Nil if it was dropped because another run's says more.
     package var timeline: Timeline?
@@ -31,10 +33,30 @@ extension RunReport {
         self.init(
             seed: record.seed, passed: passed,
             figures: Dictionary(uniqueKeysWithValues: figures.map { ($0.key.rawValue, $0.value) }), findings: findings,
-            mishaps: record.mishaps,
+            mishaps: record.mishaps.map(\.text),
             events: record.events.map { ReportEvent(at: Timeline.seconds($0.at), kind: $0.kind, text: $0.text) },
             timeline: Timeline(of: record, places: places), calls: record.calls.count { $0.load != .finalRead },
             stall: seconds(record.stalls.processor), diskStall: seconds(record.stalls.disk))
+    }
+
+    /// Judges a record.
+    ///
+    /// - Parameter staleness: how old the state may be that each placement's nodes serve from.
+    package init(
+        judging record: RunRecord, strictness: Strictness, places: [String: String] = [:],
+        staleness: [String: Duration] = [:]
+    ) {
+        let judgement = Judgement(of: record, staleness: staleness, strictness: strictness)
+        let bounds = ScenarioReport.expectations(of: record.scenario).filter { !$0.isForMiddle }
+        let areFiguresGood = bounds.allSatisfy { strictness.accepts(judgement.figures[$0.measure], under: $0) }
+        let all = strictness.mishaps(in: record)
+        let judged = all.filter { strictness.judges(needsIdleMachine: $0.kind.needsIdleMachine) }
+        self.init(
+            of: record, figures: judgement.figures,
+            findings: judgement.findings.map { ReportFinding(kind: $0.kind.rawValue, text: $0.text) },
+            passed: areFiguresGood && judged.isEmpty, places: places)
+        mishaps = judged.map(\.text)
+        unjudged = all.filter { !judged.contains($0) }.map(\.text) + judgement.unjudged.map(\.text)
     }
 
     /// The figure of a measure, if the run has it.

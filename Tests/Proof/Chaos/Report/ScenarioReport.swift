@@ -17,11 +17,14 @@ package struct ScenarioReport: Sendable, Codable, Equatable {
     package var runs: [RunReport]
     /// Bounds in the order of the scenario, then other figures in the order of `Measure`.
     package var rows: [FigureRow]
+    /// Stored, so that `report.json` has it.
+    package let verdict: Verdict
 
     /// Compares the runs with the scenario's expectations and with what must always hold of Claviger. Of many runs only
     /// the time lines of the worst and of the first that failed are kept.
     package init(
-        _ scenario: Scenario, seeds: [UInt64], command: String, runs: [RunReport], skipped: String? = nil
+        _ scenario: Scenario, seeds: [UInt64], command: String, runs: [RunReport], skipped: String? = nil,
+        strictness: Strictness = .withBounds
     ) {
         name = scenario.name
         title = scenario.title
@@ -35,19 +38,19 @@ package struct ScenarioReport: Sendable, Codable, Equatable {
         let others = Measure.allCases.filter { measure in
             !bound.contains(measure) && runs.contains { $0.figure(measure) != nil }
         }
-        rows =
-            skipped != nil
-            ? [] : bounds.map { FigureRow($0.measure, $0, runs) } + others.map { FigureRow($0, nil, runs) }
+        let boundRows = bounds.map { FigureRow($0.measure, $0, runs, strictness) }
+        let otherRows = others.map { FigureRow($0, nil, runs, strictness) }
+        rows = skipped == nil ? boundRows + otherRows : []
+        let isGood = !runs.isEmpty && runs.allSatisfy(\.passed) && boundRows.allSatisfy { $0.passed != false }
+        if skipped == nil {
+            verdict = isGood ? .passed : .failed
+        } else {
+            verdict = .skipped
+        }
         guard runs.count > 5 else { return }
         let worst = Self.worst(of: runs, bounds)
         let failed = runs.indices.filter { !runs[$0].passed }.prefix(4)
         for index in runs.indices where index != worst && !failed.contains(index) { self.runs[index].timeline = nil }
-    }
-
-    package var verdict: Verdict {
-        if skipped != nil { return .skipped }
-        let isGood = !runs.isEmpty && runs.allSatisfy(\.passed) && rows.allSatisfy { $0.passed != false }
-        return isGood ? .passed : .failed
     }
 
     /// The row of a measure.
@@ -86,10 +89,10 @@ package struct FigureRow: Sendable, Codable, Equatable {
     package var middle: Double?
     /// The number of runs without the figure.
     package var missing: Int
-    /// Nil without a bound. A missing figure does not meet one.
+    /// Nil without a bound, or if the bound was not judged. A missing figure fails even then.
     package var passed: Bool?
 
-    init(_ measure: Measure, _ expectation: Expectation?, _ runs: [RunReport]) {
+    init(_ measure: Measure, _ expectation: Expectation?, _ runs: [RunReport], _ strictness: Strictness) {
         let known = runs.compactMap { $0.figure(measure) }.sorted()
         self.measure = measure
         bound = expectation?.bound
@@ -97,8 +100,16 @@ package struct FigureRow: Sendable, Codable, Equatable {
         worst = measure.isMoreBetter ? known.first : known.last
         middle = known.isEmpty ? nil : (known[(known.count - 1) / 2] + known[known.count / 2]) / 2
         missing = runs.count - known.count
-        passed = expectation.map { missing == 0 && judged.map($0.isMet) ?? false }
+        guard let expectation else { return }
+        if missing > 0 || !strictness.accepts(judged, under: expectation) {
+            passed = false
+        } else if strictness.judges(needsIdleMachine: measure.needsIdleMachine) {
+            passed = true
+        }
     }
+
+    /// Whether the figure has a bound that it was not held to.
+    var isUnjudged: Bool { bound != nil && passed == nil }
 
     /// The figure that the bound applies to.
     var judged: Double? { isForMiddle ? middle : worst }

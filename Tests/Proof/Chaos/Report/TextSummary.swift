@@ -15,8 +15,9 @@ package struct TextSummary: Sendable {
             // No blanks follow the last column.
             return (cells.dropLast() + row.suffix(1)).joined(separator: "  ")
         }
-        return table + report.scenarios.flatMap(Self.reasons) + report.leftBehind.map { "left behind: \($0)" }
-            + [verdict]
+        let details = report.scenarios.flatMap { Self.unjudged($0) + Self.reasons($0) }
+        let remains = report.leftBehind.map { "left behind: \($0)" }
+        return table + details + remains + [verdict]
     }
 
     /// `PASS: 34 of 34 scenarios, 102 runs, 0 acknowledged writes lost, 0 violations`.
@@ -31,7 +32,8 @@ package struct TextSummary: Sendable {
         }
         if let found = report.total(.violations) { parts.append("\(Measure.violations.text(found)) violations") }
         if !report.leftBehind.isEmpty { parts.append("\(report.leftBehind.count) things left behind") }
-        return "\(report.passed ? "PASS" : "FAIL"): \(parts.joined(separator: ", "))"
+        let notice = report.strictness == .withBounds ? "" : "; \(ChaosReport.withoutBoundsNotice)"
+        return "\(report.passed ? "PASS" : "FAIL"): \(parts.joined(separator: ", "))\(notice)"
     }
 
     private static func row(_ scenario: ScenarioReport) -> [String] {
@@ -47,11 +49,18 @@ package struct TextSummary: Sendable {
         ]
     }
 
+    /// What a scenario was not held to.
+    private static func unjudged(_ scenario: ScenarioReport) -> [String] {
+        let figures = scenario.rows.filter(\.isUnjudged).map(comparison)
+        let remarks = scenario.runs.flatMap { run in run.unjudged.map { "seed \(run.seed): \($0)" } }
+        return (figures + remarks).map { "\(scenario.name): not judged: \($0)" }
+    }
+
     /// Reasons why a scenario failed or was skipped.
     private static func reasons(_ scenario: ScenarioReport) -> [String] {
         if let reason = scenario.skipped { return ["\(scenario.name): skipped: \(reason)"] }
         guard scenario.verdict == .failed else { return [] }
-        var lines = scenario.rows.filter { $0.passed == false }.map(missed)
+        var lines = scenario.rows.filter { $0.passed == false }.map(comparison)
         for run in scenario.runs {
             let stall = run.passed ? [] : [run.stallText].compactMap(\.self)
             let findings = run.findings.map { "\($0.kind): \($0.text)" }
@@ -63,7 +72,7 @@ package struct TextSummary: Sendable {
         return shown.map { "\(scenario.name): \($0)" }
     }
 
-    private static func missed(_ row: FigureRow) -> String {
+    private static func comparison(_ row: FigureRow) -> String {
         let bound = row.bound.map { row.measure.text(bound: $0) } ?? "none"
         guard row.missing == 0, let figure = row.judged else {
             return "\(row.measure.label): not measured in \(row.missing) runs, bound \(bound)"

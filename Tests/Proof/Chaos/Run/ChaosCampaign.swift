@@ -10,6 +10,7 @@ package struct ChaosCampaign: Sendable {
         package var runs: Int
         /// Of the first run; each further one has the next number.
         package var seed: UInt64
+        package var strictness: Strictness
         /// Where to write the report after each scenario; nil: nowhere.
         package var reportFolder: String?
         /// Whether folders with disks and logs stay.
@@ -18,10 +19,12 @@ package struct ChaosCampaign: Sendable {
         package var command: [String]
 
         package init(
-            runs: Int, seed: UInt64, reportFolder: String?, keeps: Bool, version: String, command: [String]
+            runs: Int, seed: UInt64, strictness: Strictness, reportFolder: String?, keeps: Bool, version: String,
+            command: [String]
         ) {
             self.runs = runs
             self.seed = seed
+            self.strictness = strictness
             self.reportFolder = reportFolder
             self.keeps = keeps
             self.version = version
@@ -45,6 +48,7 @@ package struct ChaosCampaign: Sendable {
         let began = ContinuousClock.now
         var report = ChaosReport(
             started: Date(), machine: .current(), version: settings.version, command: settings.command)
+        report.strictness = settings.strictness
         for (index, scenario) in scenarios.enumerated() {
             progress("[\(index + 1)/\(scenarios.count)] \(scenario.name): \(scenario.title)")
             report.scenarios.append(await play(scenario))
@@ -57,7 +61,8 @@ package struct ChaosCampaign: Sendable {
 
     private func play(_ scenario: Scenario) async -> ScenarioReport {
         let seeds = (0..<UInt64(settings.runs)).map { settings.seed &+ $0 }
-        let command = "claviger-chaos run \(scenario.name) --seed \(settings.seed) --runs \(settings.runs)"
+        let option = settings.strictness == .withBounds ? "" : " --without-bounds"
+        let command = "claviger-chaos run \(scenario.name) --seed \(settings.seed) --runs \(settings.runs)\(option)"
         if let obstacle = ScenarioNeeds.obstacle(to: scenario) {
             progress("  skipped: \(obstacle)")
             return ScenarioReport(scenario, seeds: seeds, command: command, runs: [], skipped: obstacle)
@@ -68,7 +73,7 @@ package struct ChaosCampaign: Sendable {
             progress(Self.line(run, number: runs.count + 1, of: seeds.count))
             runs.append(run)
         }
-        return ScenarioReport(scenario, seeds: seeds, command: command, runs: runs)
+        return ScenarioReport(scenario, seeds: seeds, command: command, runs: runs, strictness: settings.strictness)
     }
 
     private func play(_ scenario: Scenario, seed: UInt64) async -> RunReport {
@@ -97,10 +102,12 @@ package struct ChaosCampaign: Sendable {
         if settings.keeps { progress("  kept: \(folder.path)") }
         let began = ContinuousClock.now
         let tell: @Sendable (String) -> Void = { step in
-            let seconds = Int((ContinuousClock.now - began) / .seconds(1))
+            let seconds = ((ContinuousClock.now - began) / .milliseconds(100)).rounded() / 10
             progress("  at \(seconds) s: \(step)")
         }
-        let play = ScenarioRun(scenario, seed: seed, folder: folder.path, progress: tell)
+        let play = ScenarioRun(
+            scenario, seed: seed, folder: folder.path, waitsForDoctor: settings.strictness == .withoutBounds,
+            progress: tell)
         let founders = stage.nodes.map { ($0, stage.region(of: $0)) }
         var record = await play.play(on: stage)
         if let proxies = (stage as? FederationUnderTest)?.proxies {
@@ -114,28 +121,13 @@ package struct ChaosCampaign: Sendable {
         let staleness = Self.staleness(in: scenario)
         let places = Dictionary(
             founders + stage.nodes.map { ($0, stage.region(of: $0)) }, uniquingKeysWith: { one, _ in one })
-        return Self.report(of: record, places: places, staleness: staleness)
+        return RunReport(judging: record, strictness: settings.strictness, places: places, staleness: staleness)
     }
 
     /// How old what each placement's nodes serve from may be.
     private static func staleness(in scenario: Scenario) -> [String: Duration] {
         let placements = (try? FederationTopology.load(from: scenario.topology))?.placements ?? []
         return Dictionary(placements.map { ($0.name, $0.maxStaleness) }, uniquingKeysWith: { one, _ in one })
-    }
-
-    /// What is made of a record.
-    static func report(
-        of record: RunRecord, places: [String: String], staleness: [String: Duration]
-    ) -> RunReport {
-        let judgement = Judgement(of: record, staleness: staleness)
-        let bounds = ScenarioReport.expectations(of: record.scenario).filter { !$0.isForMiddle }
-        let isGood = bounds.allSatisfy { bound in
-            judgement.figures[bound.measure].map(bound.isMet) ?? false
-        }
-        return RunReport(
-            of: record, figures: judgement.figures,
-            findings: judgement.findings.map { ReportFinding(kind: $0.kind.rawValue, text: $0.text) },
-            passed: isGood && record.mishaps.isEmpty, places: places)
     }
 
     private static func line(_ run: RunReport, number: Int, of count: Int) -> String {

@@ -15,13 +15,15 @@ package final class RunFolder: Sendable {
     private let lock: Mutex<Int32?>
 
     private static let prefix = "claviger-chaos."
+    /// How the folders of this run of the program begin. Other runs on the machine have other names.
+    fileprivate static let ownPrefix = prefix + Sandbox.runName
     private static let lockName = ".claviger-chaos.lock"
 
-    /// Makes a folder `claviger-chaos.XXXXXX` in `parent`, by default in TMPDIR or /tmp. `keep` leaves it after the
+    /// Makes a folder `claviger-chaos.NAMEXXXXXX` in `parent`, by default in TMPDIR or /tmp. `keep` leaves it after the
     /// run. Throws if it cannot be made or locked.
     package init(keep: Bool = false, in parent: String? = nil) throws(TestFailure) {
         let parent = parent ?? Self.standardParent()
-        var template = Array((parent + "/" + Self.prefix + "XXXXXX").utf8CString)
+        var template = Array((parent + "/" + Self.ownPrefix + "XXXXXX").utf8CString)
         guard mkdtemp(&template) != nil else {
             throw TestFailure(parent, "no folder can be made in it: \(SystemError.phrase)")
         }
@@ -92,7 +94,8 @@ package final class RunFolder: Sendable {
     private static func isOurs(_ name: String) -> Bool {
         guard name.hasPrefix(prefix) else { return false }
         let rest = name.utf8.dropFirst(prefix.utf8.count)
-        return rest.count == 6 && rest.allSatisfy { $0 < 0x80 && isalnum(Int32($0)) != 0 }
+        // The folders of earlier releases lack the name of their run.
+        return [6, 12].contains(rest.count) && rest.allSatisfy { $0 < 0x80 && isalnum(Int32($0)) != 0 }
     }
 
     /// The file is locked before it gets its name, so that no sweep finds it unlocked.
@@ -130,12 +133,12 @@ package final class RunFolder: Sendable {
     }
 }
 
-/// Finds what runs left on the machine.
+/// Finds what this run of the program has left on the machine.
 package enum Remains {
-    /// A line for each process and mount that names a run's folder, also of runs that still go on. Kept folders do not
-    /// count.
+    /// A line for each process and mount that names one of its folders. Kept folders do not count, and neither does
+    /// anything of other runs, which may still go on.
     package static func found() -> [String] {
-        let mark = "/claviger-chaos."
+        let mark = "/" + RunFolder.ownPrefix
         var lines: [String] = []
         for name in (try? FileManager.default.contentsOfDirectory(atPath: "/proc")) ?? [] {
             guard let pid = Int32(name), pid != getpid(), let command = content(of: "/proc/\(name)/cmdline") else {

@@ -18,6 +18,17 @@ package enum Sandbox {
         return String(cString: outside) != here
     }()
 
+    /// Passes `runName` to the program inside.
+    private static let nameVariable = "CLAVIGER_SANDBOX_NAME"
+
+    /// Six letters that tell this run of the program from others on the machine. They are the same inside the sandbox
+    /// that it enters.
+    package static let runName: String = {
+        if isInside, let inherited = getenv(nameVariable) { return String(cString: inherited) }
+        let letters = (0..<6).map { _ in UInt8.random(in: UInt8(ascii: "a")...UInt8(ascii: "z")) }
+        return String(decoding: letters, as: UTF8.self)
+    }()
+
     /// The reason why no sandbox can be made; nil if it can, or if this process is in one.
     package static func obstacle() -> String? { found }
 
@@ -43,7 +54,8 @@ package enum Sandbox {
         let link = "/proc/self/exe"
         let target = linkTarget(link)
         let executable = target.flatMap { access($0, X_OK) == 0 ? $0 : nil } ?? link
-        let environment = standingEnvironment().filter { !$0.hasPrefix(mark + "=") } + ["\(mark)=\(outside)"]
+        let others = standingEnvironment().filter { !$0.hasPrefix(mark + "=") && !$0.hasPrefix(nameVariable + "=") }
+        let environment = others + ["\(mark)=\(outside)", "\(nameVariable)=\(runName)"]
         return try execute(executable, CommandLine.arguments, environment, forward: true)
     }
 

@@ -86,8 +86,8 @@ extension FederationUnderTest {
         let own = search.search(of: placement)
         var (onDisk, inMemory) = (false, false)
         for holder in nodes(of: placement) {
-            if !onDisk { onDisk = try await !searchDisk(of: holder, own).isEmpty }
-            if !inMemory { inMemory = try await !searchMemory(of: holder, own).isEmpty }
+            if !onDisk { onDisk = try await !searchDisk(of: holder, own, needsAll: false).isEmpty }
+            if !inMemory { inMemory = try await !searchMemory(of: holder, own, needsAll: false).isEmpty }
             if onDisk, inMemory { return }
         }
         throw TestFailure(
@@ -95,22 +95,22 @@ extension FederationUnderTest {
             "finds nothing of \(placement) even \(onDisk ? "in the memories" : "on the disks") of its own holders")
     }
 
-    private func searchDisk(of node: String, _ search: CanarySearch) async throws -> [String] {
+    private func searchDisk(of node: String, _ search: CanarySearch, needsAll: Bool = true) async throws -> [String] {
         let path = federation.layout.node(node).path
         return try await blocking {
-            var findings = CanaryFindings()
+            var findings = CanaryFindings(needsAll: needsAll)
             try search.search(path, into: &findings)
             return findings.hits.map { "\(node): \($0.label) in \($0.path)" }
         }
     }
 
-    private func searchMemory(of node: String, _ search: CanarySearch) async throws -> [String] {
+    private func searchMemory(of node: String, _ search: CanarySearch, needsAll: Bool = true) async throws -> [String] {
         guard let pid = try processes[node].pid else {
             throw TestFailure("the search for leaks", "\(node) does not run, so its memory cannot be searched")
         }
         return try await blocking {
             var found: Set<String> = []
-            guard try ProcessMemory(pid: pid).search(search, into: &found) > 0 else {
+            guard try ProcessMemory(pid: pid).search(search, needsAll: needsAll, into: &found) > 0 else {
                 throw TestFailure("the search for leaks", "nothing of the memory of \(node) can be read")
             }
             return found.sorted().map { "\(node): \($0) in its memory" }

@@ -28,7 +28,11 @@ package struct ProcessMemory {
     /// labels.
     ///
     /// Throws if the memory cannot be opened. What is given back to the system meanwhile is skipped.
-    package func search(_ search: CanarySearch, into found: inout Set<String>) throws(TestFailure) -> Int {
+    ///
+    /// - Parameter needsAll: false if one hit answers the question. The search then ends soon after the first.
+    package func search(
+        _ search: CanarySearch, needsAll: Bool = true, into found: inout Set<String>
+    ) throws(TestFailure) -> Int {
         let maps = try TextFile.chaosRead("/proc/\(pid)/maps")
         let memory = try Self.open("/proc/\(pid)/mem")
         defer { close(memory) }
@@ -51,6 +55,7 @@ package struct ProcessMemory {
                             found.insert(hit.pattern.label)
                         }
                     }
+                    if !needsAll, !found.isEmpty { return total }
                     start += UInt64(min(count, Self.pieceSize))
                     if count <= overlap { break }
                 }

@@ -40,9 +40,9 @@ package enum RunTopology {
     ) throws(TestFailure) -> [FederationTopology.Node] {
         let host = "127.0.0.1"
         let count = 3 * nodes.count + spare
-        for first in stride(from: 17_000, to: 32_000 - count, by: max(100, count)) {
+        for first in stride(from: 17_000, to: 32_000 - count, by: PortBlocks.size) {
             let isFree = (0..<count).allSatisfy { LoopbackProbe.isFree(host: host, port: UInt16(first + $0)) }
-            guard isFree else { continue }
+            guard isFree, PortBlocks.claim(first..<first + count) else { continue }
             return nodes.enumerated().map { (index, node) in
                 let port = UInt16(first + 3 * index)
                 return node.at(host, peerPort: port, apiPort: port + 1, metricsPort: port + 2)

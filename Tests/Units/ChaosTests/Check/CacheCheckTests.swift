@@ -4,7 +4,9 @@ import Testing
 
 @Suite("Caches during a destruction") struct CacheCheckTests {
     /// The key is scheduled at 10 s. With a staleness of 5 s and an age of 3 s, caches may serve until 18 s.
-    private func kinds(_ change: (inout RunRecord.CacheRun?) -> Void) -> [Finding.Kind] {
+    private func kinds(
+        _ strictness: Strictness = .withBounds, _ change: (inout RunRecord.CacheRun?) -> Void
+    ) -> [Finding.Kind] {
         var sound = RunRecord.CacheRun()
         sound.peak = 50
         sound.killed = 48
@@ -18,7 +20,8 @@ import Testing
             placement: "eu", sidecars: 50, maxAge: .seconds(3), destroyAt: .seconds(10))
         history.record.operations.caches = sound
         change(&history.record.operations.caches)
-        return history.kinds(staleness: 5)
+        let judgement = Judgement(of: history.record, staleness: ["eu": .seconds(5)], strictness: strictness)
+        return judgement.findings.map(\.kind)
     }
 
     @Test func `caches that stop in time pass`() {
@@ -45,5 +48,12 @@ import Testing
         let short = kinds { $0?.lastRefused = HistoryBuilder.time(17) }
         let few = kinds { $0?.peak = 49 }
         #expect([unchecked, uncached, short, few] == [[.unanswered], [.unanswered], [.unanswered], [.unanswered]])
+    }
+
+    @Test func `without bounds fewer sidecars may serve at a time, but they must come and be killed`() {
+        let few = kinds(.withoutBounds) { $0?.peak = 30 }
+        let constant = kinds(.withoutBounds) { $0?.peak = 2 }
+        let spared = kinds(.withoutBounds) { $0?.killed = 47 }
+        #expect([few, constant, spared] == [[], [.unanswered], [.unanswered]])
     }
 }

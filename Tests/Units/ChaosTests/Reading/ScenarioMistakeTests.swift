@@ -10,7 +10,7 @@ struct ScenarioMistakeTests {
         "short: yes => short: true": "short: 'true' is neither 'yes' nor 'no'",
         "[R1, R16] => [R1, R99]": "promises[1]: 'R99' is no promise; known are R1 to R28",
         "short: yes => subject: consul": "subject: 'consul' is not a known value; expected one of: claviger, etcd",
-        "short: yes => release: 0.0": "release: '0.0' is no release; known are 0.1, 0.2",
+        "short: yes => release: 0.0": "release: '0.0' is no release; known are 0.1, 0.2, 0.3",
         "local.yaml => lokal.yaml": "topology: ../topology/lokal.yaml: cannot be opened: No such file or directory",
         "500us => 500 us": "distances.within: '500 us' is not a duration; write it as 500us, 250ms, 10s, 5m or 24h",
         "20ms => 20s": "distances.between: more than 10s from one host to another",

@@ -38,9 +38,11 @@ struct ChaosRunTests {
         try withExtendedLifetime(folder) { try body(folder.path) }
     }
 
-    private func run(_ scenario: String, report folder: String, log: String) throws -> DetachedProcess {
+    private func run(
+        _ scenario: String, report folder: String, log: String, options: [String] = []
+    ) throws -> DetachedProcess {
         try DetachedProcess.spawn(
-            program, arguments: ["run", scenario, "--report", folder, "--verbose"],
+            program, arguments: ["run", scenario, "--report", folder, "--verbose"] + options,
             environment: ["TMPDIR": folder], log: log)
     }
 
@@ -84,6 +86,26 @@ struct ChaosRunTests {
             let report = try report(in: folder)
             #expect(!report.passed)
             #expect(report.scenarios.first?.row(.writesBack)?.passed == false)
+        }
+    }
+
+    @Test("Without bounds, runs side by side pass whatever their times, and the first to end ignores the other's nodes")
+    func sideBySide() throws {
+        try withFolder { root in
+            let runs = try [5, 12].map { length in
+                let folder = "\(root)/\(length)"
+                try PrivateFile.makeDirectory(folder)
+                let scenario = try makeScenario(expecting: "writesBack: 1us", length: length, in: folder)
+                let process = try run(scenario, report: folder, log: "\(folder)/log", options: ["--without-bounds"])
+                return (folder: folder, process: process)
+            }
+            for (folder, process) in runs {
+                let status = process.wait()
+                let log = try TextFile.read("\(folder)/log", limit: 1 << 20)
+                #expect(status == 0, "\(log)")
+                #expect(log.contains("test: not judged: writes back") && log.contains("clean-up complete"))
+                #expect(try report(in: folder).strictness == .withoutBounds)
+            }
         }
     }
 

@@ -2,6 +2,7 @@ import CChaos
 import Chaos
 import FoundationEssentials
 import Glibc
+import LocalDeployment
 import TestSupport
 import Testing
 
@@ -65,6 +66,7 @@ struct RunFolderTests {
     func sweeping() throws {
         let living = try RunFolder(in: parent.path)
         let left = try folder("claviger-chaos.aB3xYz", holding: [Self.lock, "data"])
+        let named = try folder("claviger-chaos.otheraaB3xYz", holding: [Self.lock, "data"])
         let others = [
             try folder("claviger-chaos.aB3xY0", holding: ["data"]),
             try folder("claviger-chaos.aB3xYz7", holding: [Self.lock]),
@@ -73,9 +75,27 @@ struct RunFolderTests {
         ]
         let target = try folder("target", holding: [Self.lock])
         symlink(target, parent.path + "/claviger-chaos.linked")
-        #expect(RunFolder.sweep(in: parent.path) == [left])
+        #expect(RunFolder.sweep(in: parent.path) == [left, named])
         #expect(!exists(left))
         for path in others + [living.path, target + "/" + Self.lock] { #expect(exists(path)) }
+    }
+
+    @Test("Only the processes in this run's folders count as left behind")
+    func remains() throws {
+        func follow(_ folder: String) throws -> DetachedProcess {
+            let log = folder + "/log"
+            return try DetachedProcess.spawn("/usr/bin/tail", arguments: ["-f", log], log: log)
+        }
+        let own = try follow(parent.path)
+        defer { own.stop() }
+        let elsewhere = try TemporaryFolder()
+        let foreignFolder = elsewhere.path + "/claviger-chaos.OTHERSaB3xYz"
+        try FileManager.default.createDirectory(atPath: foreignFolder, withIntermediateDirectories: true)
+        let foreign = try follow(foreignFolder)
+        defer { foreign.stop() }
+        let found = withExtendedLifetime(elsewhere) { Remains.found() }
+        #expect(found.contains("process \(own.pid): /usr/bin/tail"))
+        #expect(!found.contains("process \(foreign.pid): /usr/bin/tail"))
     }
 
     @Test("A folder that cannot be made is said to be so")

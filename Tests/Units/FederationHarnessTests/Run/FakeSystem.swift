@@ -98,6 +98,11 @@ final class FakeSystem: SystemUnderTest {
         try note("changed")
     }
 
+    func consultDoctor(expecting checks: [String], since: Int64) async throws {
+        try await Task.sleep(for: .milliseconds(300))
+        try note("diagnosis")
+    }
+
     func disturb(_ fault: NetworkFault) throws -> Int {
         try note("disturb")
         return state.withLock { state in

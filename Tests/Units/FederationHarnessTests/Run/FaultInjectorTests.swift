@@ -142,7 +142,7 @@ import Testing
         let beginnings = ["the processors", "pauses", "disks and clocks", "nodes"]
         #expect(record.mishaps.count == beginnings.count)
         for (mishap, beginning) in zip(record.mishaps, beginnings) {
-            #expect(mishap.hasPrefix("\(beginning) did not come back: "))
+            #expect(mishap.text.hasPrefix("\(beginning) did not come back: "))
         }
     }
 

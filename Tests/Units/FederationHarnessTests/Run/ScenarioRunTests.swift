@@ -20,6 +20,21 @@ import Testing
         #expect(record.affectedRegions == [] && record.affectedNodes == [])
     }
 
+    @Test(arguments: [ScheduledFault(at: .milliseconds(20), .resume([.node("n1")])), nil])
+    func aRunThatWaitsForTheDoctorEndsNoFaultBeforeItsAnswer(resumption: ScheduledFault?) async throws {
+        let folder = try TemporaryFolder()
+        let lasting: Duration? = resumption == nil ? .milliseconds(20) : nil
+        var schedule = [
+            ScheduledFault(at: .zero, .pause([.node("n1")]), lasting: lasting),
+            ScheduledFault(at: .milliseconds(10), .doctor(failing: ["node"])),
+        ]
+        if let resumption { schedule.append(resumption) }
+        let scenario = Scenario(
+            name: "doctor", title: "A doctor.", topology: "", loads: [], length: .milliseconds(30), schedule: schedule)
+        _ = await ScenarioRun(scenario, seed: 1, folder: folder.path, waitsForDoctor: true).play(on: system)
+        #expect(system.log.prefix(3) == ["pause n1", "diagnosis", "resume n1"])
+    }
+
     @Test func oneThatFailsIsAMishapAndTheLast() async throws {
         system.refuse("completeUpgrade")
         #expect(try await play().mishaps.count == 1)

@@ -19,7 +19,7 @@ struct ReportPage {
             <body>
             <main>
             <div class="head"><h1>Claviger under faults</h1>\(Self.badge(report.passed ? .passed : .failed))</div>
-            <div class="facts">\(facts)</div>
+            \(notice)<div class="facts">\(facts)</div>
             <dl>\(origin)</dl>
             \(leftBehind)
             \(SummaryTable(report: report).text)
@@ -30,6 +30,10 @@ struct ReportPage {
             </html>
 
             """
+    }
+
+    private var notice: String {
+        report.strictness == .withBounds ? "" : element("p", "In these runs, \(ChaosReport.withoutBoundsNotice).")
     }
 
     private var facts: String {

@@ -29,7 +29,12 @@ struct ScenarioSection {
     private var results: String {
         let bound = table("against bounds", scenario.rows.filter { $0.bound != nil })
         let others = table("also measured", scenario.rows.filter { $0.bound == nil })
-        return element("div", "columns", bound + others + trouble) + timeline
+        return element("div", "columns", bound + others + trouble) + remarks + timeline
+    }
+
+    private var remarks: String {
+        let lines = scenario.runs.flatMap { run in run.unjudged.map { "Not judged, seed \(run.seed): \($0)" } }
+        return lines.prefix(Self.shownFindings).map { element("p", "soft", $0.escaped) }.joined()
     }
 
     // MARK: - Figures
@@ -65,6 +70,7 @@ struct ScenarioSection {
             cells += element("td", "w", DotStrip.picture(row, runs: scenario.runs))
         }
         if let passed = row.passed { cells += passed ? element("td", "good", "✓") : element("td", "bad", "✗") }
+        if row.isUnjudged { cells += element("td", "soft", "not judged") }
         return element("tr", cells)
     }
 

@@ -55,6 +55,7 @@ struct SummaryTable {
             content += "<span class=\"bar\"><i style=\"width:\(FigureText.plain(share, digits: 0))%\"></i></span>"
             content += element("small", (row.isForMiddle ? "median " : "") + row.measure.text(bound: bound).escaped)
         }
+        if row.isUnjudged { content += element("small", "not judged") }
         return element("td", isMissed ? "miss" : "", content)
     }
 }
