@@ -19,6 +19,7 @@ from database_site import Account, Shop
 from vault_logins import child_of
 from vault_site import Caller, VaultSite
 
+from figures.verdict import Verdict, add_output_option, as_json, table_printer
 from local_federation import Federation, Programs, RunError
 from local_federation.signals import interrupt_on_signals
 from local_federation.waiting import PATIENCE_SECONDS
@@ -87,8 +88,11 @@ def add_leases(shop: Shop, count: int) -> None:
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--other-leases", type=int, default=0, help="leases of each database that run meanwhile")
-    other_leases = parser.parse_args().other_leases
+    add_output_option(parser)
+    options = parser.parse_args()
+    say = table_printer(options.output)
     interrupt_on_signals()
+    rows: list[dict[str, object]] = []
     delays: list[float] = []
     with Federation(Programs.from_environment()) as federation, tempfile.TemporaryDirectory() as folder:
         version = federation.run("clavigerd", "--version").text.strip()
@@ -96,20 +100,24 @@ def main() -> int:
             raise RunError("These programs are unoptimized. Run `make bench-leases`, which builds the optimized ones.")
         federation.up(three_nodes(Path(folder)))
         site = VaultSite(federation)
-        print(f"{version}\n{'':<30}{'median, s':>12}{'worst, s':>12}", flush=True)
+        say(f"{version}\n{'':<30}{'median, s':>12}{'worst, s':>12}")
         for engine in ENGINES:
             with engine() as database, Shop(site, database) as shop:
                 shop.program().start()
-                add_leases(shop, other_leases)
+                add_leases(shop, options.other_leases)
                 for name, ending in ENDINGS.items():
                     runs = [measure(shop, ending) for _ in range(RUNS)]
-                    print(
-                        f"{engine.engine:<12}{name:<18}{statistics.median(runs):>12.2f}{max(runs):>12.2f}", flush=True
-                    )
+                    say(f"{engine.engine:<12}{name:<18}{statistics.median(runs):>12.2f}{max(runs):>12.2f}")
+                    rows.append({"engine": engine.engine, "ending": name, "seconds": runs})
                     delays += runs
     late = sum(delay > BOUND_SECONDS for delay in delays)
-    print(f"{len(delays)} accounts, {late} later than {BOUND_SECONDS} s, the last after {max(delays):.2f} s")
-    return 1 if late else 0
+    verdict = Verdict(
+        f"{len(delays)} accounts, {late} later than {BOUND_SECONDS} s, the last after {max(delays):.2f} s"
+    )
+    if late:
+        verdict.missed_bounds.append(f"{late} accounts were removed later than after {BOUND_SECONDS} s")
+    print(as_json(rows, verdict) if options.output == "json" else verdict.summary)
+    return 0 if verdict.has_passed else 1
 
 
 if __name__ == "__main__":

@@ -72,12 +72,19 @@ struct AuditSearchCommand: AsyncParsableCommand {
         let machine = Machine(directory: bench.directory)
         let results = try await measure(bench)
         await bench.close()
-        let report = Report("audit", started: started, machine: machine, results)
+        let verdict = judge(results.searches)
+        let report = Report("audit", started: started, machine: machine, results, verdict: verdict)
         try report.emit(federation.output, titles: Search.titles, rows: results.searches.map(\.cells))
         try report.append(federation.output, titles: Results.titles, rows: [results.cells])
-        if let slow = results.searches.first(where: { $0.seconds.p50 > within }) {
-            throw BenchFailure("the search for \(slow.name) takes \(slow.seconds.p50) s, and may take \(within) s")
+        try verdict.check()
+    }
+
+    private func judge(_ searches: [Search]) -> Verdict {
+        let misses = searches.filter { $0.seconds.p50 > within }.map { slow in
+            "the search for \(slow.name) takes \(slow.seconds.p50) s, and may take \(within) s"
         }
+        let times = searches.prefix(2).map { "\($0.name) \($0.seconds.p50) s" }
+        return Verdict(missedBounds: misses, summary: "in \(records) records, \(times.joined(separator: " and "))")
     }
 
     private func measure(_ bench: BenchFederation) async throws -> Results {

@@ -59,7 +59,6 @@ struct BalanceCommand: AsyncParsableCommand {
         static let titles = ["balance", "slowed"] + BalanceCommand.holders + ["calls/s", "p50 us", "p99"]
 
         var cells: [String] {
-            let shares = BalanceCommand.holders.map { "\(percentage(of: $0).rounded(to: 1))%" }
             let figures = [callsPerSecond, p50Microseconds, p99Microseconds].map { "\(Int($0))" }
             return [balance, slowed ?? "-"] + shares + figures
         }
@@ -69,18 +68,26 @@ struct BalanceCommand: AsyncParsableCommand {
             return 100 * Double(calls[holder] ?? 0) / Double(max(1, total))
         }
 
-        func check() throws(BenchFailure) {
-            if let (error, count) = errors.first { throw BenchFailure("\(count) calls failed with \(error)") }
-            guard !calls.isEmpty else { throw BenchFailure("no call was answered") }
+        func judge(into verdict: inout Verdict) {
+            if let (error, count) = errors.first { verdict.failures.append("\(count) calls failed with \(error)") }
+            guard !calls.isEmpty else { return verdict.failures.append("no call was answered") }
             if let slowed {
                 guard percentage(of: slowed) >= 10 else { return }
-                throw BenchFailure("the slowed holder \(slowed) has served a tenth of the calls or more")
-            }
-            guard balance == Balance.region.rawValue else { return }
-            for holder in BalanceCommand.holders where percentage(of: holder) < 25 {
-                throw BenchFailure("\(holder) has served less than a quarter of the calls")
+                verdict.missedBounds.append("the slowed holder \(slowed) has served a tenth of the calls or more")
+            } else if balance == Balance.region.rawValue {
+                for holder in BalanceCommand.holders where percentage(of: holder) < 25 {
+                    verdict.missedBounds.append("\(holder) has served less than a quarter of the calls")
+                }
             }
         }
+
+        /// Such as `with eu-1 slowed 2.3%, 50.0%, 47.7%`.
+        var summary: String {
+            let beginning = slowed.map { "with \($0) slowed" } ?? "shares"
+            return "\(beginning) \(shares.joined(separator: ", "))"
+        }
+
+        private var shares: [String] { BalanceCommand.holders.map { "\(percentage(of: $0).rounded(to: 1))%" } }
     }
 
     func run() async throws {
@@ -89,9 +96,12 @@ struct BalanceCommand: AsyncParsableCommand {
         let machine = Machine(directory: bench.directory)
         let rows = try await measure(bench)
         await bench.close()
-        try Report("balance", started: started, machine: machine, rows)
+        let spread = rows.filter { $0.balance == Balance.region.rawValue }
+        var verdict = Verdict(summary: spread.map(\.summary).joined(separator: "; "))
+        for row in rows { row.judge(into: &verdict) }
+        try Report("balance", started: started, machine: machine, rows, verdict: verdict)
             .emit(federation.output, titles: Row.titles, rows: rows.map(\.cells))
-        for row in rows { try row.check() }
+        try verdict.check()
     }
 
     private func measure(_ bench: BenchFederation) async throws -> [Row] {

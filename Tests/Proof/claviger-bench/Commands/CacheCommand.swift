@@ -68,16 +68,24 @@ struct CacheCommand: AsyncParsableCommand {
         let cached = try await measure(messages, under: cachedKey, policy: "5m,1000000", in: bench)
         await bench.close()
         let rows = [uncached, cached]
-        try Report("cache", started: started, machine: machine, rows)
+        let verdict = judge(cached, beside: uncached)
+        try Report("cache", started: started, machine: machine, rows, verdict: verdict)
             .emit(federation.output, titles: Row.titles, rows: rows.map(\.cells))
+        try verdict.check()
+    }
+
+    private func judge(_ cached: Row, beside uncached: Row) -> Verdict {
+        let (calls, rate) = (cached.nodeCalls, Int(cached.messagesPerSecond))
+        var verdict = Verdict(summary: "\(messages) messages in \(calls) calls of nodes, \(rate) a second")
         // Without this, metrics that count nothing would pass.
-        guard uncached.nodeCalls >= 2 * uncachedMessages, cached.nodeCalls >= 2 else {
-            throw BenchFailure("the nodes have counted fewer calls than the messages must have taken")
+        if uncached.nodeCalls < 2 * uncachedMessages || calls < 2 {
+            verdict.failures.append("the nodes have counted fewer calls than the messages must have taken")
         }
         let limit = Self.callsPerMillion * ((messages + 999_999) / 1_000_000)
-        guard cached.nodeCalls < limit else {
-            throw BenchFailure("\(messages) messages took \(cached.nodeCalls) calls, and must take fewer than \(limit)")
+        if calls >= limit {
+            verdict.missedBounds.append("\(messages) messages took \(calls) calls, and must take fewer than \(limit)")
         }
+        return verdict
     }
 
     private func prepare(cached: String, plain: String, in bench: BenchFederation) async throws {

@@ -66,15 +66,23 @@ struct FairnessCommand: AsyncParsableCommand {
         let machine = Machine(directory: bench.directory)
         let rows = try await measure(bench)
         await bench.close()
-        try Report("fairness", started: started, machine: machine, rows)
+        let verdict = Self.judge(rows)
+        try Report("fairness", started: started, machine: machine, rows, verdict: verdict)
             .emit(federation.output, titles: Row.titles, rows: rows.map(\.cells))
+        try verdict.check()
+    }
+
+    private static func judge(_ rows: [Row]) -> Verdict {
+        var verdict = Verdict()
         for row in rows {
-            if let (error, count) = row.errors.first { throw BenchFailure("\(count) calls failed with \(error)") }
-            if row.callsPerSecond == 0 { throw BenchFailure("the \(row.caller) tenant got no answer") }
+            if let (error, count) = row.errors.first { verdict.failures.append("\(count) calls failed with \(error)") }
+            if row.callsPerSecond == 0 { verdict.failures.append("the \(row.caller) tenant got no answer") }
             if row.caller == "quiet", let ratio = row.p99OverAlone, ratio > 2 {
-                throw BenchFailure("beside the flood the quiet tenant's p99 is \(ratio) times what it is alone")
+                let miss = "beside the flood the quiet tenant's p99 is \(ratio) times what it is alone"
+                verdict.missedBounds.append(miss)
             }
         }
+        return verdict
     }
 
     private func measure(_ bench: BenchFederation) async throws -> [Row] {

@@ -83,10 +83,11 @@ struct GrowthCommand: AsyncParsableCommand {
         let many = try await measure(keys: count[1])
         let rows = zip(few, many).map { Row(few: $0, many: $1) }
         let titles = ["step", "\(count[0]) keys, s", "\(count[1]) keys, s", "ratio", "node adds, MB", "command, MB"]
-        try Report("growth", started: started, machine: machine, Results(keys: count, tenants: tenants, steps: rows))
+        let results = Results(keys: count, tenants: tenants, steps: rows)
+        let verdict = Verdict(missedBounds: rows.flatMap { misses(of: $0) })
+        try Report("growth", started: started, machine: machine, results, verdict: verdict)
             .emit(federation.output, titles: titles, rows: rows.map(\.cells))
-        let misses = rows.flatMap { self.misses(of: $0) }
-        guard misses.isEmpty else { throw BenchFailure(misses.joined(separator: "; ")) }
+        try verdict.check()
     }
 
     private func measure(keys: Int) async throws -> [GrowthRun.Step] {

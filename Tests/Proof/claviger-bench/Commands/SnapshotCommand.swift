@@ -74,7 +74,8 @@ struct SnapshotCommand: AsyncParsableCommand {
         let machine = Machine(directory: bench.directory)
         let results = try await measure(move, in: bench)
         await bench.close()
-        try Report("snapshot", started: started, machine: machine, results)
+        let verdict = judge(results)
+        try Report("snapshot", started: started, machine: machine, results, verdict: verdict)
             .emit(
                 federation.output, titles: Disturbance.titles(of: "snapshot"), rows: results.operations.flatMap(\.rows))
         if federation.output == .table {
@@ -83,14 +84,20 @@ struct SnapshotCommand: AsyncParsableCommand {
             try Console.say("elections during the snapshot: \(results.electionsDuringSnapshot)")
             try Console.say("elections during the wipe: \(results.electionsDuringWipe)")
         }
+        try verdict.check()
+    }
+
+    private func judge(_ results: Results) -> Verdict {
+        var verdict = Verdict()
         let elections = results.electionsDuringSnapshot + results.electionsDuringWipe
-        guard elections == 0 else { throw BenchFailure("the small placements had \(elections) elections") }
+        if elections > 0 { verdict.missedBounds.append("the small placements had \(elections) elections") }
         for operation in results.operations {
-            guard operation.with.calls > 0 else {
-                throw BenchFailure("no call of \(operation.name) was answered during the snapshot; raise --keys")
+            if operation.with.calls == 0 {
+                verdict.failures.append("no call of \(operation.name) was answered during the snapshot; raise --keys")
             }
-            try operation.check(cause: "snapshot")
+            operation.judge(cause: "snapshot", into: &verdict)
         }
+        return verdict
     }
 
     private func measure(_ move: ReplicaMove, in bench: BenchFederation) async throws -> Results {

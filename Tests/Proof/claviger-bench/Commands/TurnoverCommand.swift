@@ -54,7 +54,8 @@ struct TurnoverCommand: AsyncParsableCommand {
         let machine = Machine(directory: bench.directory)
         let results = try await measure(bench)
         await bench.close()
-        try Report("turnover", started: started, machine: machine, results)
+        let verdict = judge(results)
+        try Report("turnover", started: started, machine: machine, results, verdict: verdict)
             .emit(
                 federation.output, titles: Disturbance.titles(of: "turnover"), rows: results.operations.flatMap(\.rows))
         if federation.output == .table {
@@ -62,10 +63,16 @@ struct TurnoverCommand: AsyncParsableCommand {
             try Console.say("\n\(keys) keys of \(tenants) tenants turned over in \(results.turnoverSeconds) s")
             try Console.say("earlier ciphertexts opened: \(opened)")
         }
+        try verdict.check()
+    }
+
+    private func judge(_ results: Results) -> Verdict {
+        var verdict = Verdict()
         if let (node, count) = results.opened.first(where: { $1 != keys }) {
-            throw BenchFailure("node \(node) does not open \(keys - count) earlier ciphertexts")
+            verdict.failures.append("node \(node) does not open \(keys - count) earlier ciphertexts")
         }
-        for operation in results.operations { try operation.check(cause: "turnover") }
+        for operation in results.operations { operation.judge(cause: "turnover", into: &verdict) }
+        return verdict
     }
 
     private func measure(_ bench: BenchFederation) async throws -> Results {

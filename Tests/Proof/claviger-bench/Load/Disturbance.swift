@@ -32,13 +32,13 @@ struct Disturbance: Encodable {
         [[name, "without"] + without.cells + ["-"], [name, "with"] + with.cells + ["\(addedMilliseconds)"]]
     }
 
-    /// Throws if a call has failed, or the other work has added more than 100 ms to the longest one.
-    func check(cause: String) throws {
+    /// No call may fail, and the other work may add 100 ms to the longest one.
+    func judge(cause: String, into verdict: inout Verdict) {
         if let (error, count) = with.errors.first ?? without.errors.first {
-            throw BenchFailure("\(count) calls of \(name) failed with \(error)")
+            verdict.failures.append("\(count) calls of \(name) failed with \(error)")
         }
-        guard addedMilliseconds <= 100 else {
-            throw BenchFailure("the \(cause) adds \(addedMilliseconds) ms to a call of \(name)")
+        if addedMilliseconds > 100 {
+            verdict.missedBounds.append("the \(cause) adds \(addedMilliseconds) ms to a call of \(name)")
         }
     }
 }

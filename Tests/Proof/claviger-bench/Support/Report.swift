@@ -12,13 +12,16 @@ struct Report<Results: Encodable>: Encodable {
     let started: String
     let machine: Machine
     let results: Results
+    /// Nil if the exit code says all: the benchmark has no bound that sound figures can miss.
+    let verdict: Verdict?
 
-    init(_ command: String, started: Date, machine: Machine, _ results: Results) {
+    init(_ command: String, started: Date, machine: Machine, _ results: Results, verdict: Verdict? = nil) {
         self.command = command
         self.arguments = Array(CommandLine.arguments.dropFirst())
         self.started = started.formatted(.iso8601)
         self.machine = machine
         self.results = results
+        self.verdict = verdict
     }
 
     /// Prints JSON, or the table's rows under its titles.

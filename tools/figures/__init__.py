@@ -1,0 +1,1 @@
+"""Runs the benchmarks, and rewrites their figures in the manual."""

@@ -1,0 +1,1 @@
+"""The commands and the passages of each benchmark, by topic."""
