@@ -1,4 +1,4 @@
-"""A log of 0.2 gets an index, and the programs of 0.2 go on reading logs that have an index and traces."""
+"""A released log gets an index, and the released programs go on reading logs that have an index and traces."""
 
 import json
 from contextlib import closing
@@ -7,16 +7,14 @@ import pytest
 from grpc_calls import Connection, search
 from health_probes import probe
 from raw_grpc import encrypt_request, proto_field
+from releases import released, since
 
-from local_federation import ROOT, Federation, Programs, wait_for
+from local_federation import Federation, Programs, wait_for
 
-RELEASED = ROOT / ".build/released/b57767f/bin"
 NODE = "eu-west"
 TRACE = "00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01"
 
-pytestmark = pytest.mark.skipif(
-    not RELEASED.exists(), reason="SKIPPED: the programs of version 0.2 are missing; make released"
-)
+pytestmark = pytest.mark.parametrize("version", since("0.2"))
 
 
 def write_more_than_a_segment(federation):
@@ -30,8 +28,8 @@ def write_more_than_a_segment(federation):
             assert connection.call("EncryptBatch", f"batch-{number}", batch).outcome == "ok"
 
 
-def test_a_log_of_the_former_release_gets_an_index_that_changes_no_answer(programs: Programs) -> None:
-    with Federation(Programs(RELEASED)) as federation:
+def test_a_log_of_a_former_release_gets_an_index_that_changes_no_answer(programs: Programs, version: str) -> None:
+    with Federation(released(version)) as federation:
         federation.up()
         write_more_than_a_segment(federation)
         folder = federation.directory / f"nodes/{NODE}/data/audit"
@@ -67,13 +65,13 @@ def test_a_log_of_the_former_release_gets_an_index_that_changes_no_answer(progra
         assert answers() == expected
         await_index()
 
-        restart(Programs(RELEASED))
+        restart(released(version))
         assert answers() == expected
         federation.claviger("audit", "verify", "eu")
 
 
-def test_the_former_release_exports_and_verifies_records_with_a_trace(shared_federation, tenant, tmp_path):
-    federation, old = shared_federation, str(RELEASED / "claviger")
+def test_a_former_release_exports_and_verifies_records_with_a_trace(shared_federation, tenant, tmp_path, version):
+    federation, old = shared_federation, str(released(version).folder / "claviger")
     federation.claviger("key", "create", f"{tenant}/k")
     federation.claviger("encrypt", f"{tenant}/k", "--traceparent", TRACE, stdin=b"x")
     heads, keys, by_old, by_new = (tmp_path / name for name in ("heads.json", "keys.json", "old.jsonl", "new.jsonl"))
@@ -84,7 +82,10 @@ def test_the_former_release_exports_and_verifies_records_with_a_trace(shared_fed
     for program, export in [(old, by_old), ("claviger", by_new)]:
         federation.run(program, "audit", "export", "eu", "--jurisdiction", "EU", "--file", str(export))
 
-    assert f'"door":"native {TRACE}"' in by_old.read_text()
-    assert f'"traceparent":"{TRACE}"' in by_new.read_text()
-    for program, export in [(old, by_old), ("claviger", by_old), ("claviger", by_new)]:
+    # The command line of 0.2 does not know the field, so it neither writes nor verifies it.
+    field = f'"traceparent":"{TRACE}"'
+    assert (f'"door":"native {TRACE}"' if version == "0.2" else field) in by_old.read_text()
+    assert field in by_new.read_text()
+    pairs = [(old, by_old), ("claviger", by_old), ("claviger", by_new)]
+    for program, export in pairs if version == "0.2" else [*pairs, (old, by_new)]:
         federation.run(program, "audit", "verify", "--file", str(export), "--keys", str(keys), "--heads", str(heads))

@@ -1,4 +1,4 @@
-"""An audit record says what changed, loses nothing, and stays readable for the command line of 0.2."""
+"""An audit record says what changed, loses nothing, and stays readable for the released command lines."""
 
 import hashlib
 import json
@@ -7,12 +7,12 @@ from pathlib import Path
 from typing import Any
 
 import pytest
+from releases import released, since
 
-from local_federation import ROOT, Federation, wait_for
+from local_federation import Federation, wait_for
 
 Record = dict[str, Any]
 APP = "spiffe://claviger.local/workload/app"
-RELEASED = ROOT / ".build/released/b57767f/bin/claviger"
 MANY_TAGS = [f"tag{number:02}={'a b' * 80}" for number in range(50)]
 
 
@@ -127,20 +127,21 @@ def test_a_record_names_the_approval_that_was_used(federation, tmp_path):
         rows(federation, action, f"approved in request {request} by [{ann}]")
 
 
-def test_the_released_command_line_reads_and_verifies_todays_records(shared_federation, tenant, tmp_path):
-    if not RELEASED.exists():
-        pytest.skip("SKIPPED: the programs of version 0.2 are missing; make released")
-    federation, old = shared_federation, str(RELEASED)
+@pytest.mark.parametrize("version", since("0.2"))
+def test_the_released_command_line_reads_and_verifies_todays_records(shared_federation, tenant, tmp_path, version):
+    federation, old = shared_federation, str(released(version).folder / "claviger")
+    name = f"old-{version.replace('.', '-')}"
+    deleted = f"policy {name} deleted"
     federation.claviger("key", "create", f"{tenant}/k", *MANY_TAGS)
     write_policy(tmp_path / "policy.yaml", comments=100)
-    federation.claviger("policy", "put", "eu", "old", str(tmp_path / "policy.yaml"))
-    federation.claviger("policy", "delete", "eu", "old")
-    rows(federation, "putPolicy", "policy old deleted")
+    federation.claviger("policy", "put", "eu", name, str(tmp_path / "policy.yaml"))
+    federation.claviger("policy", "delete", "eu", name)
+    rows(federation, "putPolicy", deleted)
     federation.run(old, "audit", "verify", "eu")
     for form in ("text", "json", "syslog", "ocsf"):
-        assert "policy old deleted" in federation.run(old, "audit", "search", "eu", "--format", form).text
+        assert deleted in federation.run(old, "audit", "search", "eu", "--format", form).text
     events = federation.claviger("audit", "search", "eu", "--action", "putPolicy", "--format", "ocsf").text.splitlines()
-    assert {json.loads(event)["activity_name"] for event in events if "policy old deleted" in event} == {"Delete"}
+    assert {json.loads(event)["activity_name"] for event in events if deleted in event} == {"Delete"}
     heads, keys, export = (tmp_path / name for name in ("heads.json", "keys.json", "export.jsonl"))
     heads.write_bytes(federation.claviger("audit", "heads", "eu", "--fresh").stdout)
     keys.write_bytes(federation.claviger("audit", "keys", "eu").stdout)

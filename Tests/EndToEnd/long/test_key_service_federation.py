@@ -7,8 +7,9 @@ import pytest
 from key_services import google
 from key_services.bench import Node, kinds
 from key_services.front import Reply
+from releases import released, since
 
-from local_federation import ROOT, Federation, RunError
+from local_federation import Federation, RunError
 from local_federation.sealed_node import write_seals
 
 pytest_plugins = ["key_services.fixtures"]
@@ -60,17 +61,17 @@ def test_doctor_and_the_residency_report_know_the_seals_of_all_holders(federatio
 
 @kinds("google")
 def test_release_0_2_refuses_the_keyring_until_the_seal_is_removed(node: Node, service) -> None:
-    released = ROOT / ".build/released/b57767f/bin"
-    if not (released / "clavigerd").exists():
-        pytest.skip("SKIPPED: the programs of release 0.2 are missing; make released")
+    second = released("0.2").folder
     node.passphrase.write_text("words")
     node.start()
     node.configure()
     before = node.keyrings()
     with pytest.raises(RunError, match="exited with 1"):
-        node.start(programs=released)
+        node.start(programs=second)
     assert "or of a newer program" in node.log()
     assert node.keyrings() == before
+    for version in since("0.3"):
+        node.start(programs=released(version).folder)
     node.start()
     node.seal("remove", "kms")
-    node.start(programs=released)
+    node.start(programs=second)

@@ -9,12 +9,12 @@ from kmip_messages import ACTIVE, PRE_ACTIVE, RSA, SIGN, Client, Enum, KMIPError
 from kmip_probes import DENIED, UNBOUND, visit
 from kmip_site import ALL_RIGHTS, KMIPSite, write_certificate
 from kmip_tenant import new_tenant
+from releases import released, since
 from restore_site import RestoreSite
 from vault_site import VaultSite
 
 from local_federation import ROOT, Federation, Programs
 
-RELEASES = [ROOT / ".build/released" / commit / "bin" for commit in ["c0fddbf", "b57767f"]]
 MATERIAL = bytes(range(64, 96))
 LONGEST_SECRET = bytes(range(256)) * 16
 
@@ -135,12 +135,12 @@ def test_a_destroyed_key_is_restored_without_the_name_that_its_successor_has(acm
     assert client.locate(("x-mark", "first")) == [first] and client.get(first) == LONGEST_SECRET
 
 
-@pytest.mark.parametrize("release", RELEASES, ids=["0.1", "0.2"])
-def test_a_released_command_line_shows_and_disables_the_new_keys(guest, release):
+@pytest.mark.parametrize("version", since("0.1"))
+def test_a_released_command_line_shows_and_disables_the_new_keys(guest, version):
     kmip, client = guest.site, guest.client
     identifiers = [client.create(), client.register_secret(MATERIAL), create_pair(client)[0]]
     client.get(identifiers[0])
-    former = str(release / "claviger")
+    former = str(released(version).folder / "claviger")
     listed = kmip.federation.run(former, "key", "list", f"{guest.scope}/").text
     for key in map(guest.key, identifiers):
         assert key in listed and key in kmip.federation.run(former, "key", "show", key).text
@@ -152,7 +152,7 @@ def test_no_raw_key_and_no_binding_is_made_before_the_upgrade_is_finished(progra
     client = write_certificate(tmp_path / "client")
     create = "key create eu/acme/disks --algorithm raw-aes-256 --releasable"
     bind = f"kmip bind eu client --tenant acme --cert {client}/cert.pem"
-    with Federation(Programs(RELEASES[-1])) as federation:
+    with Federation(released("0.2")) as federation:
         federation.up()
         site = RestoreSite(federation)
         federation.programs = programs

@@ -6,12 +6,12 @@ from concurrent.futures import ThreadPoolExecutor
 from typing import IO
 
 import pytest
+from releases import released, since
 
 from local_federation import ROOT, Federation, Programs
 
 BLOCK = os.urandom((1 << 20) - 8)
 BLOCKS = 4200
-RELEASED = ROOT / ".build/released/b57767f/bin"
 
 
 def block(number: int) -> bytes:
@@ -49,12 +49,10 @@ def test_more_than_4_gib_come_back_in_constant_memory(shared_federation: Federat
     assert max(peaks.result()) < 100_000_000
 
 
-def test_nodes_of_0_2_serve_streams(programs: Programs) -> None:
-
-    if not (RELEASED / "clavigerd").exists():
-        pytest.skip("SKIPPED: the programs of version 0.2 are missing; make released")
+@pytest.mark.parametrize("version", since("0.2"))
+def test_released_nodes_serve_streams(programs: Programs, version: str) -> None:
     claviger = str(programs.folder / "claviger")
-    with Federation(Programs(RELEASED)) as federation:
+    with Federation(released(version)) as federation:
         federation.up(ROOT / "topology/three.yaml")
         federation.allow(placement="eu", tenant="old", actions=["use", "manage"])
         federation.claviger("key", "create", "eu/old/a")

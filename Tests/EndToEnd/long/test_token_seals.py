@@ -8,12 +8,12 @@ from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
+import releases
 
-from local_federation import ROOT, Federation, wait_for
+from local_federation import Federation, wait_for
 from local_federation.sealed_node import SealedNode
 
 SOFTHSM = "/usr/lib/softhsm/libsofthsm2.so"
-RELEASED = ROOT / ".build/released/b57767f/bin"
 PIN = "pin-4711"
 AES = ["--keygen", "--key-type", "aes:32", "--sensitive"]
 CBC = [*AES, "--allowed-mechanisms", "AES-CBC"]
@@ -91,9 +91,7 @@ def token(node: SealedNode, shim: Path) -> Token:
 
 @pytest.fixture
 def released() -> Path:
-    if not (RELEASED / "clavigerd").exists():
-        pytest.skip("SKIPPED: the programs of version 0.2 are missing; make released")
-    return RELEASED
+    return releases.released("0.2").folder
 
 
 @pytest.mark.parametrize("key", [AES, CBC, RSA], ids=["gcm", "cbc", "rsa"])
@@ -152,6 +150,8 @@ def test_a_token_seals_in_the_way_that_it_allows(
     token.node.start()
     assert token.mechanism() == mechanism
     token.node.start(programs=None if mechanism == 5 else released)
+    for version in releases.since("0.3"):
+        token.node.start(programs=releases.released(version).folder)
 
 
 def test_a_rotation_keeps_a_keyring_readable_by_version_0_2(token: Token, released: Path) -> None:

@@ -40,10 +40,11 @@ struct OperatingTests {
         arguments: Release.all)
     func released(release: Release) async throws {
         // Nodes of 0.1 tell nothing of their hosts.
-        let hosts: Set = release == .first ? ["note version eu-west"] : ["ok clock eu-north", "note disk eu-central"]
+        let hosts: Set<String> = release == .first ? [] : ["ok clock eu-north", "note disk eu-central"]
         try await TestFederation.run(release, of: TestFederation.holders) { federation, _ in
             try await expect(
-                hosts.union(["ok quorum eu", "ok quorum directory", "ok version federation"]), of: federation)
+                hosts.union(["ok quorum eu", "ok quorum directory", "ok version federation", "note version eu-west"]),
+                of: federation)
         }
     }
 

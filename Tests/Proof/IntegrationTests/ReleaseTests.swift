@@ -6,10 +6,12 @@ import Testing
 
 /// The list of releases agrees with what is kept of them.
 struct ReleaseTests {
-    @Test("Each release has a stored federation, and `make released` knows it", arguments: Release.all)
+    @Test("Each release has a stored federation, and `make released` and pytest know it", arguments: Release.all)
     func isKept(release: Release) throws {
         #expect(TextFile.exists(release.federationPath))
-        #expect(try TextFile.read("\(SourceTree.root)/tools/released", limit: 1 << 16).contains(release.commit))
+        for list in ["tools/released", "Tests/EndToEnd/releases.py"] {
+            #expect(try TextFile.read("\(SourceTree.root)/\(list)", limit: 1 << 16).contains(release.commit), "\(list)")
+        }
     }
 
     /// A checkout without the published archives has nothing to compare, and nothing that its user could install.

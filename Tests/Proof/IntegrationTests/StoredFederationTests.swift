@@ -15,34 +15,103 @@ import Topology
     .enabled(if: TextFile.exists("/usr/bin/xz"), "SKIPPED: there is no xz; run 'make deps-test'"),
     .timeLimit(.minutes(20)))
 struct StoredFederationTests {
-    /// What the check of the second federation calls, beside our programs and those of every Debian.
+    /// What the checks that came with the federations call, beside our programs and those of every Debian.
     private static let missingTools = ["curl", "jq", "openssl", "python3"].filter { !TextFile.exists("/usr/bin/\($0)") }
+    private static let absenceOfTools: Comment =
+        "SKIPPED: there is no \(missingTools.joined(separator: ", ")); run 'make deps-test'"
 
     @Test("What 0.1 stored is all there, takes writes, upgrade and turnover, and is there again")
     func firstRelease() async throws {
         try await StoredPorts.run { try await checkFirstRelease() }
     }
 
-    @Test(
-        "What 0.2 stored is all there, takes changes, and is restored from its backup",
-        .enabled(
-            if: missingTools.isEmpty,
-            "SKIPPED: there is no \(missingTools.joined(separator: ", ")); run 'make deps-test'"))
+    @Test("The federation of 0.2 serves what it stored, and takes a write")
     func secondRelease() async throws {
         try await StoredPorts.run {
-            let folder = try TemporaryFolder()
-            let fixture = try await Release.second.unpackFederation(into: folder.path)
-            // The suite's time limit cannot end a program. On SIGTERM the check stops its nodes.
-            let end = try await Shell.run(
-                #"timeout 18m bash "$FIXTURE/check.sh""#, ["FIXTURE": fixture, "TMPDIR": folder.path, "KEEP": "1"])
-            let hasPassed = end.code == 0 && end.text.split(separator: "\n").last == "277 of 277"
-            if !hasPassed { folder.keep() }
-            #expect(hasPassed, "\(end)")
+            try await visit(.second, keys: ["eu/acme/plain", "us/acme/key-1"]) { stored in
+                try await stored.expectPlaintexts(of: ["eu-plain", "eu-imported", "eu-customer-200", "us-key-1"])
+                try await stored.expect("keys-acme", from: "key list eu/acme/")
+                try await stored.expect("keys-us", from: "key list us")
+                try await stored.expect("policies-eu", from: "policy get eu")
+                try await stored.expect("limits", from: "limit list eu")
+                try await stored.expect("revoked", from: "ca revoked")
+            }
+        }
+    }
+
+    @Test("Both federations of 0.3 serve what they stored, and take a write")
+    func thirdRelease() async throws {
+        try await StoredPorts.run {
+            try await visit(.third, keys: ["eu/acme/invoices"]) { stored in
+                try await stored.expectPlaintexts(of: ["alias-after", "imported-v2", "invoices-v1"])
+                try await stored.expect("keys", from: "key list eu")
+                try await stored.expect("aliases", from: "alias list eu/acme")
+                try await stored.expect("secrets", from: "secret list eu/acme/secret --recursive")
+                try await stored.expect("partners", from: "partner list eu")
+                #expect(try await stored.output(of: "secret get eu/other/secret/shop/db --field password") == "other")
+            }
+            try await visit(.third, topology: "bank.yaml", directory: "bank", keys: ["dr/bank/before"]) { stored in
+                try await stored.expectPlaintexts(of: ["bank-before", "bank-after"])
+                try await stored.expect("bank-partners", from: "partner list dr")
+                #expect(try await stored.output(of: "secret get dr/bank/secret/before --field password") == "before")
+            }
+        }
+    }
+
+    @Test(
+        "What 0.2 stored is all there, takes changes, and is restored from its backup",
+        .enabled(if: missingTools.isEmpty, absenceOfTools))
+    func secondReleaseInFull() async throws {
+        try await StoredPorts.run { try await runOwnCheck(of: .second) { $0 == 277 } }
+    }
+
+    @Test(
+        "What 0.3 stored is all there in every protocol, takes changes, and is restored from its backup",
+        .enabled(if: missingTools.isEmpty, absenceOfTools))
+    func thirdReleaseInFull() async throws {
+        try await StoredPorts.run {
+            // The check leaves out six uses of tokens around their end, and the receipt of a secret from 2038 on.
+            let tokensEnd = Date(timeIntervalSince1970: 1_801_846_843)
+            let isBeforeEnd = Date() < tokensEnd - 2 * 3600
+            try await runOwnCheck(of: .third) { isBeforeEnd ? $0 == 324 : $0 >= 318 }
+        }
+    }
+
+    /// Runs the check that came with the federation. All its parts must pass, and their number must be the right one.
+    private func runOwnCheck(of release: Release, isAll: (Int) -> Bool) async throws {
+        let folder = try TemporaryFolder()
+        let fixture = try await release.unpackFederation(into: folder.path)
+        // The suite's time limit cannot end a program. On SIGTERM the check stops its nodes.
+        let end = try await Shell.run(
+            #"timeout 18m bash "$FIXTURE/check.sh""#, ["FIXTURE": fixture, "TMPDIR": folder.path, "KEEP": "1"])
+        let counts = (end.text.split(separator: "\n").last ?? "").split(separator: " of ").compactMap { Int($0) }
+        let hasPassed = end.code == 0 && counts.count == 2 && counts[0] == counts[1] && isAll(counts[0])
+        if !hasPassed { folder.keep() }
+        #expect(hasPassed, "\(end)")
+    }
+
+    /// Starts a stored federation and has the body look at it. Then makes and uses a key beside each of `keys`.
+    private func visit(
+        _ release: Release, topology: String = "topology.yaml", directory: String = "fed", keys: [String],
+        _ body: (StoredAnswers) async throws -> Void
+    ) async throws {
+        try await open(release, topology: topology, directory: directory) { path, federation in
+            try await serve(federation, keys: keys) { client in
+                try await body(StoredAnswers(path: path, federation: federation))
+                for key in keys {
+                    let made = try await client.createKey("\(key)-of-today").key
+                    let sealed = try await client.encrypt(key: made.name, plaintext: [7])
+                    #expect(Array(try await client.decrypt(ciphertext: Array(sealed.ciphertext)).plaintext) == [7])
+                }
+                try await federation.expectLevel(release.highestFeatureLevel, client)
+                try await federation.expectGood()
+            }
         }
     }
 
     private func checkFirstRelease() async throws {
-        try await open(.first) { stored, federation in
+        try await open(.first) { path, federation in
+            let stored = StoredFederation(path: path)
             try await serve(federation) { client in
                 let topology = try TextFile.read(federation.federation.topologyPath, limit: 1 << 20)
                 let difference = try await client.applyTopology(topology, dryRun: true).diff
@@ -177,30 +246,32 @@ struct StoredFederationTests {
 
     // MARK: The copy
 
-    /// Unpacks the files and gives them to the body; removes them afterwards, unless something went wrong.
+    /// Unpacks the files and gives their folder to the body; removes them afterwards, unless something went wrong.
     private func open(
-        _ release: Release, _ body: (StoredFederation, TestFederation) async throws -> Void
+        _ release: Release, topology: String = "topology.yaml", directory: String = "fed",
+        _ body: (String, TestFederation) async throws -> Void
     ) async throws {
         let folder = try TemporaryFolder()
         folder.keep()
-        let stored = StoredFederation(path: try await release.unpackFederation(into: folder.path))
+        let path = try await release.unpackFederation(into: folder.path)
         let federation = TestFederation(
             federation: try LocalFederation(
-                topologyPath: "\(stored.path)/topology.yaml", layout: try LocalLayout("\(stored.path)/fed")))
-        try await body(stored, federation)
+                topologyPath: "\(path)/\(topology)", layout: try LocalLayout("\(path)/\(directory)")))
+        try await body(path, federation)
         try FileManager.default.removeItem(atPath: folder.path)
     }
 
-    /// Starts all nodes, gives the body a client, and stops them in order.
-    private func serve(_ federation: TestFederation, _ body: (FailoverClient) async throws -> Void) async throws {
+    /// Starts all nodes, gives the body a client once the keys can be used, and stops the nodes in order.
+    private func serve(
+        _ federation: TestFederation, keys: [String] = [StoredFederation.pluginKey, "us/acme/key-1"],
+        _ body: (FailoverClient) async throws -> Void
+    ) async throws {
         do {
             try await federation.begin()
             let client = try await federation.client(preferring: TestFederation.holders)
             do {
-                try await eventually("both placements answer") {
-                    for key in [StoredFederation.pluginKey, "us/acme/key-1"] {
-                        _ = try await client.encrypt(key: key, plaintext: [1])
-                    }
+                try await eventually("the placements answer") {
+                    for key in keys { _ = try await client.encrypt(key: key, plaintext: [1]) }
                     return true
                 }
                 try await body(client)

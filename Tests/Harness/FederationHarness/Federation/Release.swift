@@ -18,9 +18,11 @@ package struct Release: Sendable, Equatable, CustomStringConvertible {
         commit: "c0fddbf", version: "0.1", highestFeatureLevel: 1, federationArchive: "federation.tar.xz")
     package static let second = Release(
         commit: "b57767f", version: "0.2", highestFeatureLevel: 4, federationArchive: "stored.tar.xz")
+    package static let third = Release(
+        commit: "f4e32f16", version: "0.3", highestFeatureLevel: 5, federationArchive: "stored.tar.xz")
 
-    /// Oldest first. `tools/released` names the same commits.
-    package static let all = [first, second]
+    /// Oldest first. `tools/released` and `Tests/EndToEnd/releases.py` name the same commits.
+    package static let all = [first, second, third]
     package static var latest: Release { all[all.count - 1] }
 
     /// Where the archives of releases are, if the checkout has them beside it.

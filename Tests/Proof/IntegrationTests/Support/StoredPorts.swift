@@ -5,7 +5,10 @@ import Testing
 /// The ports of the stored federations, which are those of `make up` too. A stored directory names them to peers and
 /// clients, so no others will do.
 enum StoredPorts {
-    private static let all: [UInt16] = Array(7101...7106) + Array(7201...7206) + Array(7301...7306)
+    private static let all: [UInt16] = ranges.flatMap { Array($0) }
+    private static let ranges: [ClosedRange<UInt16>] = [
+        7101...7106, 7121...7123, 7151...7154, 7201...7206, 7221...7223, 7251...7254, 7281...7283, 7301...7306,
+    ]
 
     private static var areFree: Bool { all.allSatisfy { LoopbackProbe.isFree(host: "127.0.0.1", port: $0) } }
 
