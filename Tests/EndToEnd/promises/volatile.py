@@ -99,7 +99,7 @@ RULES = [
     Varying("(key|grant|approval|secret|lease) .*", r"(\[\])?\.(id|revoked)", HEX),
     Varying("(alias|kubernetes|publication|subscription) .*", r".*\.(keyID|keyId)", HEX),
     Varying("key .*", r"\.arn", parts(r"(?<=key/)[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}")),
-    Varying("(approval|backup|custodian|partner|seal) .*", r".*\.fingerprint", HEX),
+    Varying("(approval|backup|custodian|partner) .*", r".*\.fingerprint", HEX),
     Varying("approval show", r"\.text", parts(r"(?<=command: )\w{64}|(?<=SHA-256 )\w{64}|(?<=nonce: )\d+")),
     Varying("ca .*|node join", r".*\.(key|authority|issuer|subject|trusts\[\])", HEX),
     Varying("partner (add|list)|kubernetes setup", r".*\.authorities\[\]\.key|\.requestedKey", HEX),
@@ -120,12 +120,12 @@ RULES = [
     Varying(AUDIT, r"\[\]\.src_endpoint\.port", number),
     # Elections choose leaders, and a client chooses the node that it asks.
     Varying(STATUS + "|placement (list|show)", r".*\.(leader|answeredBy)", NODE),
-    Varying("report .*|key receipt", r"\.(madeBy|node)", NODE),
+    Varying("report .*|key receipt", r"\.madeBy", NODE),
     Varying("drill region-loss", r"\.signedBy", parts(r"^[\w-]+(?=, a holder)")),
     Varying(AUDIT, r"\[\]\.node", NODE),
     # Nodes write log entries and audit records by their own timers, so positions and sizes vary.
     Varying(STATUS, r"\.groups\[\]\.(term|commit|applied|lag|replicas\[\]\.applied)", number),
-    Varying("report .*|key receipt", r"\.logIndex", number),
+    Varying("report .*", r"\.logIndex", number),
     Varying("backup (create|list)", r".*\.(term|index|bytesWritten|chunksWritten)", number),
     Varying("backup init", r"\.checks\[\]", parts(r"(?<=entry )\d+|\d+(?= bytes| of \d+ chunks)")),
     Varying("placement recover", r"\.survivors\[\]\.(lastTerm|lastIndex|commit)", number),

@@ -14,10 +14,6 @@ def edit_topology(name, old, new):
     return lambda stage: stage.write(name, (stage.folder / "topology.yaml").read_text().replace(old, new))
 
 
-def has_state(node, state):
-    return wait("local status", lambda rows: any(row["node"] == node and row["state"] == state for row in rows))
-
-
 def configure_seals(stage):
     stage.write("second.passphrase", "a second passphrase\n")
     seals = [f"safe: {{escrow: {stage.folder}/safe.key.pub}}"]
@@ -33,6 +29,8 @@ FIRST = [
     healthy(),
     *allow("all", "use", "manage", "read"),
     prepare("key create eu/acme/orders"),
+    # While the preferred node takes over, the placement has no leader to show.
+    wait("placement show eu", lambda placement: placement["leader"] == "west"),
     both("local status"),
     both("cluster status"),
     both("placement list"),
@@ -82,7 +80,8 @@ FIRST = [
     as_json("node rejoin spare-2", patient=True),
     prepare("local start spare-2"),
     healthy(),
-    both("local down"),
+    as_json("local down"),
+    as_text("local down"),
 ]
 
 SECOND = [
