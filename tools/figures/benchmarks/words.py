@@ -2,7 +2,7 @@
 
 THREE_NODES = "--topology topology/three.yaml"
 # The shortest measurement of a load, for trials.
-MOMENT = "--seconds 0.3 --warmup 0.1"
+MOMENT = "--seconds 1 --warmup 0.2"
 # The programs of version 0.2, which `make released` provides.
 EARLIER_PROGRAMS = ".build/released/b57767f/bin"
 
