@@ -641,7 +641,8 @@ let package = Package(
             exclude: ["interop"]),
         .testTarget(
             name: "SimulationTests",
-            dependencies: ["Raft", "KeyModel", "Audit", "Simulation", "TestSupport", "InMemoryTables"]),
+            dependencies: ["Raft", "KeyModel", "Audit", "Simulation", "TestSupport", "InMemoryTables"],
+            exclude: ["pinned-seeds.json"]),
         .testTarget(name: "FuzzingTests", dependencies: ["Adversary", "Fuzzing"], exclude: ["Corpus"]),
         .testTarget(
             name: "ChaosTests",

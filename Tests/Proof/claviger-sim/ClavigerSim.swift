@@ -8,8 +8,8 @@ struct ClavigerSim: AsyncParsableCommand {
         discussion: "Exit codes: 0 done, 1 something differs, 2 usage, 3 not known.",
         version: ProgramVersion.line(of: "claviger-sim"),
         subcommands: [
-            ConformanceCommand.self, RunCommand.self, ReplayCommand.self, ShrinkCommand.self, CheckHistoryCommand.self,
-            CrashCommand.self, BitrotCommand.self, MutantsCommand.self,
+            ConformanceCommand.self, RunCommand.self, ReplayCommand.self, ShrinkCommand.self, PinCommand.self,
+            CheckHistoryCommand.self, CrashCommand.self, BitrotCommand.self, MutantsCommand.self,
         ])
 
     static func main() async { await Program().run(Self.self) }

@@ -22,6 +22,21 @@ struct RunCommand: AsyncParsableCommand {
     @Flag(help: "Print a line per seed: its trace's hash, its steps, and its plan.") var verbose = false
     @Flag(help: "End with the first seed that fails.") var untilFailure = false
 
+    @Option(help: ArgumentHelp("Also write how many seeds ran, and which failed, to this file.", valueName: "file"))
+    var json: String?
+
+    private struct Summary: Encodable {
+        struct Failure: Encodable {
+            var seed: UInt64
+            var violation: String
+        }
+
+        var first: UInt64
+        /// How many were played, which leaves out those that the options fit no plan for.
+        var seeds: Int
+        var failed: [Failure]
+    }
+
     func validate() throws {
         guard seeds > 0, jobs > 0 else { throw ValidationError("--seeds and --jobs must be at least 1") }
         guard first.addingReportingOverflow(UInt64(seeds)).overflow == false else {
@@ -31,32 +46,21 @@ struct RunCommand: AsyncParsableCommand {
 
     func run() async throws {
         if seeds == 1 { _ = try changes.plan(of: first) }
+        let file = try JSONFile.emptied(at: json)
         var total = SimulationTotals()
         let clock = ContinuousClock()
         let began = clock.now
         var plans = first..<first + UInt64(seeds)
-        try await withThrowingTaskGroup(of: SimulationResult.self) { group in
-            var finished: [UInt64: SimulationResult] = [:]
-            // Seeds that began and were not reported, in their order.
-            var open: [UInt64] = []
-            var isOver = false
-            while true {
-                while !isOver, open.count < 16 * jobs, open.count - finished.count < jobs,
-                    let plan = try nextPlan(&plans)
-                {
-                    open.append(plan.seed)
-                    group.addTask { SeedRun.result(of: plan) }
-                }
-                guard let result = try await group.next() else { break }
-                finished[result.plan.seed] = result
-                while !isOver, let seed = open.first, let result = finished.removeValue(forKey: seed) {
-                    open.removeFirst()
-                    try report(result)
-                    total.add(result)
-                    isOver = untilFailure && result.violation != nil
-                }
-            }
+        var failed: [Summary.Failure] = []
+        func take(_ result: SimulationResult) throws -> Bool {
+            try report(result)
+            total.add(result)
+            guard let violation = result.violation else { return true }
+            failed.append(Summary.Failure(seed: result.plan.seed, violation: violation.description))
+            return !untilFailure
         }
+        try await SeedPool(jobs: jobs).play(next: { try nextPlan(&plans) }, take: take)
+        try file?.write(Summary(first: first, seeds: total.seeds, failed: failed))
         let seconds = (clock.now - began) / .seconds(1)
         for line in total.lines(seconds: seconds, threads: jobs) { try Console.say(line) }
         if total.failures > 0 { throw ExitCode(1) }

@@ -23,6 +23,8 @@ struct ApprovalHistory {
     var requesters: [[UInt8]: String] = [:]
     /// The latest time of a release since the rows were looked at; nil if there was none.
     var releasedAt: Int64?
+    /// Whether the latest load was refused, and had approvers for a placement without any.
+    var mayHaveRefusedApprovers = false
 }
 
 /// I41: where there are approvers, only an approved entry removes them, shortens the minimum audit retention, releases
@@ -34,7 +36,10 @@ extension SimulatedFederation {
         if case .backup(.restoration(let step)) = command.body {
             switch step {
             // A load that is refused keeps the items before the refused one.
-            case .load: known.wraps.approvals.protection = nil
+            case .load(let items, _):
+                let bringsApprovers = items.contains { if case .approvers = $0 { true } else { false } }
+                let hadNone = known.wraps.approvals.protection.take()?.hasApprovers == false
+                known.wraps.approvals.mayHaveRefusedApprovers = outcome.refusal != nil && bringsApprovers && hadNone
             case .abandon, .discard: if outcome.refusal == nil { known.wraps.approvals.protection = nil }
             default: break
             }
@@ -92,6 +97,9 @@ extension SimulatedFederation {
             releasedBefore: view.auditRetention.releasedBefore,
             caching: view.tenants.first { $0.name.rawValue == "acme" }?.caching.policy ?? .off)
         let releasedAt = known.wraps.approvals.releasedAt.take()
+        if exchange(&known.wraps.approvals.mayHaveRefusedApprovers, with: false), shown.hasApprovers {
+            events.note(.refusedLoadKeptApprovers)
+        }
         defer { known.wraps.approvals.protection = shown }
         guard var expected = known.wraps.approvals.protection else {
             let approved = view.approvalRequests.filter { $0.state(under: view.approvers) == .approved }

@@ -23,6 +23,8 @@ struct SymbolicVerifier: ApprovalVerifier {
 /// Operators who name approvers in the last placement, change its minimum audit retention and ask to prune inside it,
 /// and approvers who sign some of that. When the trouble is over they remove the approvers, who would hold up others.
 extension SimulatedFederation {
+    private var random: RandomStream { streams[.approvals] }
+
     private static let approvers = [1, 2].map {
         Approver(principal: "spiffe://simulation/approver/a\($0)", publicKey: [UInt8($0)])
     }
@@ -32,7 +34,8 @@ extension SimulatedFederation {
     func operateApprovals() {
         guard let group = plan.placements.last?.group else { return }
         schedule(at: now + UInt64(20 + random.draw(below: 150)) * 1_000_000) { self.operateApprovals() }
-        guard !target.isUpgrading, let node = anyNode(in: group), !node.isGivenUp, let view = node.view(of: group)
+        guard !target.isUpgrading, let node = anyNode(in: group, by: random), !node.isGivenUp,
+            let view = node.view(of: group)
         else { return }
         if let vote = nextVote(in: view, of: group) {
             propose(vote, as: "approver", to: group, at: node)

@@ -28,6 +28,8 @@ final class SimulatedAuditor {
 /// The loop of `ChangeAuditor` around the production cursor. Taking changes, writing their rows and noting that are a
 /// step each, so that crashes come between them.
 extension SimulatedFederation {
+    private var random: RandomStream { streams[.auditRecords] }
+
     /// Few changes at a time, so that the cursor falls behind and reads the log.
     private static let changesInCommit = 4
 

@@ -9,6 +9,8 @@ import Raft
 /// I82: a cache uses a data key only within its bounds, and so never later than a receipt says. No version of a key
 /// in use ends while caches may seal under it, unless the command says so.
 extension SimulatedFederation {
+    private var random: RandomStream { streams[.caches] }
+
     private static let cachedTenants = ["acme", "beta"]
 
     func beginCaches() {
@@ -18,23 +20,24 @@ extension SimulatedFederation {
     }
 
     /// The ages are in the time of `maxStaleness`, so that entries expire within a run.
-    static func drawCachePolicy(by draw: (Int) -> Int) -> CachePolicy {
-        guard draw(6) > 0 else { return .off }
+    static func drawCachePolicy(by random: RandomStream) -> CachePolicy {
+        guard random.draw(below: 6) > 0 else { return .off }
         let ages: [Int64] = [1000, 1500, 3000]
         let counts: [UInt64] = [0, 0, 5]
-        return CachePolicy(maxAge: ages[draw(ages.count)], maxMessages: counts[draw(counts.count)])
+        return CachePolicy(
+            maxAge: ages[random.draw(below: ages.count)], maxMessages: counts[random.draw(below: counts.count)])
     }
 
-    /// What a redo of lost cache policies brings. It is empty without the fault, and then draws nothing.
+    /// What a redo of lost cache policies brings. It is empty without the fault.
     func cacheChanges(toRedoIn view: KeyView) -> [RepeatedChange] {
         guard plan.faults.contains(.caches) else { return [] }
         var changes: [RepeatedChange] = []
         for key in view.image().keys where key.name.key.hasPrefix("d") {
-            changes.append(.limitCaching(key.id, Self.drawCachePolicy { random.draw(below: $0) }))
+            changes.append(.limitCaching(key.id, Self.drawCachePolicy(by: random)))
         }
         // The default of the first tenant is left to the approvals, whose model does not follow a redo.
         for tenant in view.tenants where tenant.name.rawValue == "beta" {
-            changes.append(.limitTenantCaching(tenant.name, Self.drawCachePolicy { random.draw(below: $0) }))
+            changes.append(.limitTenantCaching(tenant.name, Self.drawCachePolicy(by: random)))
         }
         return Array(changes.suffix(4))
     }
@@ -56,12 +59,12 @@ extension SimulatedFederation {
 
     private func operateCachePolicies(in placement: SimulationPlan.PlacementPlan) {
         guard phase == .trouble else { return }
-        schedule(at: now + milliseconds(50..<400)) { self.operateCachePolicies(in: placement) }
+        schedule(at: now + random.milliseconds(50..<400)) { self.operateCachePolicies(in: placement) }
         guard checker.groups[placement.group]?.mayLoseItsRows == false, !target.isUpgrading,
-            let node = anyNode(in: placement.group), let view = node.view(of: placement.group),
+            let node = anyNode(in: placement.group, by: random), let view = node.view(of: placement.group),
             view.featureLevel >= FeatureLevel.cachedDataKeys, let key = drawCachedKey(in: view, of: placement)
         else { return }
-        let policy = Self.drawCachePolicy { random.draw(below: $0) }
+        let policy = Self.drawCachePolicy(by: random)
         let command: LifecycleCommand =
             switch random.draw(below: 5) {
             case 0, 1: .setTenantCaching(key.tenant, policy)
@@ -71,11 +74,11 @@ extension SimulatedFederation {
         request(.lifecycle(command), of: placement.group, at: node)
     }
 
-    /// True for every third change of a state. It draws nothing.
+    /// True for a third of the changes of a state.
     func disregardsCaches(in body: KeyCommand.Body, of group: GroupID, at node: SimulatedNode) -> Bool {
         guard plan.faults.contains(.caches), case .lifecycle(.changeState) = body, let view = node.view(of: group)
         else { return false }
-        return view.featureLevel >= FeatureLevel.cachedDataKeys && lastOperation.isMultiple(of: 3)
+        return view.featureLevel >= FeatureLevel.cachedDataKeys && random.draw(below: 3) == 0
     }
 
     /// Mostly a key that lives. Destroyed ones are asked for too, because caches outlast them.
@@ -91,7 +94,7 @@ extension SimulatedFederation {
 
     private func operateCaches(_ history: CacheHistory, in placement: SimulationPlan.PlacementPlan) {
         guard phase == .trouble else { return }
-        schedule(at: now + milliseconds(5..<40)) { self.operateCaches(history, in: placement) }
+        schedule(at: now + random.milliseconds(5..<40)) { self.operateCaches(history, in: placement) }
         guard let newest = checker.groups[placement.group]?.wraps.view,
             let key = drawCachedKey(in: newest, of: placement)
         else { return }
@@ -99,12 +102,12 @@ extension SimulatedFederation {
         // A disaster loses writes, and with them the ages that those had allowed.
         if !plan.hasDisaster { checkLongestAge(of: key, in: newest, history) }
         let cache = history.caches[random.draw(below: history.caches.count)]
-        if random.draw(below: 150) == 0 { cache.cutUntil = now + milliseconds(500..<6000) }
+        if random.draw(below: 150) == 0 { cache.cutUntil = now + random.milliseconds(500..<6000) }
         let use = cache.entries.use(key.id, at: now)
         if let use { check(useOf: cache.issued[use.secret], of: key, in: newest, history) }
         guard use?.isDue ?? true, cache.asking.insert(key.id).inserted else { return }
         let askedAt = now
-        schedule(at: now + milliseconds(1..<40)) {
+        schedule(at: now + random.milliseconds(1..<40)) {
             self.answer(cache, about: key.id, askedAt: askedAt, in: placement.group, history)
         }
     }
@@ -113,7 +116,7 @@ extension SimulatedFederation {
     private func answer(
         _ cache: SimulatedCache, about id: KeyID, askedAt: UInt64, in group: GroupID, _ history: CacheHistory
     ) {
-        guard now >= cache.cutUntil, let node = anyNode(in: group), isFresh(group, at: node),
+        guard now >= cache.cutUntil, let node = anyNode(in: group, by: random), isFresh(group, at: node),
             let view = node.view(of: group), let key = view.key(id)?.key
         else {
             cache.asking.remove(id)
@@ -126,7 +129,7 @@ extension SimulatedFederation {
         if bounds.maxAge > history.granted[id]?.age ?? 0 { history.granted[id] = (bounds.maxAge, view.position.index) }
         let dataKey = SimulatedCache.DataKey(version: key.primary, bounds: bounds, askedAt: askedAt)
         // Some answers are slower than the age that they allow.
-        let delay = random.draw(below: 20) == 0 ? milliseconds(500..<2000) : milliseconds(1..<40)
+        let delay = random.draw(below: 20) == 0 ? random.milliseconds(500..<2000) : random.milliseconds(1..<40)
         schedule(at: now + delay) { self.deliver(dataKey, of: id, to: cache) }
     }
 

@@ -8,6 +8,8 @@ import Raft
 /// A returning node reaches the other lost nodes at once, and a survivor only when that has heard of its fence. Before
 /// that it would be a member that had merely been down.
 extension SimulatedFederation {
+    private var random: RandomStream { streams[.disaster] }
+
     /// What of the disaster is not overcome yet, or nil.
     var pendingDisaster: String? {
         guard plan.hasDisaster, disaster.stage != .over else { return nil }
@@ -24,7 +26,7 @@ extension SimulatedFederation {
     }
 
     func prepareDisaster() {
-        disaster.dueAt = now + milliseconds(1000..<4000)
+        disaster.dueAt = now + random.milliseconds(1000..<4000)
         makeBackups()
         if plan.hasLineages { writeToEveryDirectory() }
         if plan.faults.contains(.earlierDisks) { beginEarlierDisks() }
@@ -32,7 +34,6 @@ extension SimulatedFederation {
     }
 
     func manageDisaster() {
-        if plan.hasLineages { storeLineages() }
         switch disaster.stage {
         case .ahead: if now >= disaster.dueAt { strike() }
         case .struck:
@@ -45,11 +46,6 @@ extension SimulatedFederation {
             if disaster.losses.isEmpty, areOpen, disaster.fencedRecovery?.pending == nil { disaster.stage = .over }
         case .over: break
         }
-    }
-
-    /// Nanoseconds.
-    func milliseconds(_ range: Range<Int>) -> UInt64 {
-        UInt64(range.lowerBound + random.draw(below: range.count)) * 1_000_000
     }
 
     /// Whether the group has a new history whose founder is its only member, or has brought others in.
@@ -84,10 +80,11 @@ extension SimulatedFederation {
             disaster.fencedRecovery = FencedRecovery(from: node(lost[0]), isUnaware: true)
             disaster.fencedRecovery?.absentees = holdersOfEarlierHistory
         } else if plan.faults.contains(.fencedRecoveries) {
+            let random = streams[.fencedRecoveries]
             let source = node(lost[random.draw(below: lost.count)])
             disaster.fencedRecovery = FencedRecovery(from: source, isUnaware: random.draw(below: 4) == 0)
         }
-        let returnsAt = now + milliseconds(100..<6000)
+        let returnsAt = now + streams[.returningDisks].milliseconds(100..<6000)
         for number in lost { lose(node(number), among: lost, returningAt: returnsAt) }
         if plan.faults.contains(.missedMoves) { bringAbsentHolderBack() }
     }
@@ -107,7 +104,7 @@ extension SimulatedFederation {
 
     /// One of the voters at least is left.
     private func chooseMajority(of voters: [Int]) -> [Int] {
-        choose(voters.count / 2 + 1 + random.draw(below: voters.count / 2), of: voters).sorted()
+        random.choose(voters.count / 2 + 1 + random.draw(below: voters.count / 2), of: voters).sorted()
     }
 
     /// Whether every survivor has the feature level of claims and the epoch keys in use, and every placement a backup.
@@ -138,14 +135,15 @@ extension SimulatedFederation {
 
     func lose(_ node: SimulatedNode, among lost: [Int], returningAt time: UInt64) {
         giveUp(node, among: lost)
+        let random = streams[.returningDisks]
         let isNeeded = disaster.fencedRecovery?.needs(node) == true
         let staysAway = disaster.fencedRecovery?.isUnaware(node) == true
         guard plan.faults.contains(.returningDisks), !staysAway, isNeeded || random.draw(below: 8) > 0 else {
             return disaster.losses.append(Disaster.Loss(node: node, returnsAt: nil, meetsAt: nil))
         }
-        let returnsAt = time + milliseconds(0..<500)
+        let returnsAt = time + random.milliseconds(0..<500)
         disaster.losses.append(
-            Disaster.Loss(node: node, returnsAt: returnsAt, meetsAt: returnsAt + milliseconds(0..<6000)))
+            Disaster.Loss(node: node, returnsAt: returnsAt, meetsAt: returnsAt + random.milliseconds(0..<6000)))
     }
 
     // MARK: Lost nodes

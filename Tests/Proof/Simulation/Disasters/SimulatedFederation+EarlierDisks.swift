@@ -7,6 +7,8 @@ import Wire
 /// Lets the disks of an earlier federation with the same names connect to this one. That federation has had a disaster
 /// of its own, so it knows higher incarnations. Its nodes only exchange hellos here.
 extension SimulatedFederation {
+    private var random: RandomStream { streams[.earlierDisks] }
+
     func beginEarlierDisks() {
         var earlierPlan = plan
         earlierPlan.faults.subtract(.lineages)
@@ -21,13 +23,13 @@ extension SimulatedFederation {
         connectNowAndThen(earlier.nodes)
         // A backup does not list the disks that were put in after it.
         let listed = earlier.nodes.filter { _ in random.draw(below: 2) == 0 }.map(\.storeID)
-        schedule(at: now + milliseconds(0..<15_000)) { self.restoreFederation(listing: listed) }
+        schedule(at: now + random.milliseconds(0..<15_000)) { self.restoreFederation(listing: listed) }
     }
 
     /// The step of a restore that fences the disks of its backup. Operators repeat it if a recovery loses it.
     private func restoreFederation(listing stores: [[UInt8]]) {
         guard phase == .trouble else { return }
-        schedule(at: now + milliseconds(500..<3000)) { self.restoreFederation(listing: stores) }
+        schedule(at: now + random.milliseconds(500..<3000)) { self.restoreFederation(listing: stores) }
         guard let node = leader(of: SimulationPlan.directory), node.directory.state.cluster?.lostStores != stores else {
             return
         }
@@ -37,7 +39,7 @@ extension SimulatedFederation {
 
     private func connectNowAndThen(_ earlierNodes: [SimulatedNode]) {
         guard phase == .trouble else { return }
-        schedule(at: now + milliseconds(20..<300)) { self.connectNowAndThen(earlierNodes) }
+        schedule(at: now + random.milliseconds(20..<300)) { self.connectNowAndThen(earlierNodes) }
         let outdated = earlierNodes[random.draw(below: earlierNodes.count)]
         for node in trusted where node.number != outdated.number { connect(outdated, to: node) }
     }

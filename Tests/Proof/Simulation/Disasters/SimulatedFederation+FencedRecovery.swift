@@ -48,10 +48,12 @@ final class FencedRecovery {
 /// Takes away the survivors of the directory's recovery, and continues from a node that they had fenced. All other
 /// nodes then return with their disks: of the first history, or of the abandoned recovery.
 extension SimulatedFederation {
+    private var random: RandomStream { streams[.fencedRecoveries] }
+
     /// Writes at every leader, so that any of the histories can have the longest log.
     func writeToEveryDirectory() {
         guard phase == .trouble || pendingDisaster != nil else { return }
-        schedule(at: now + milliseconds(50..<1500)) { self.writeToEveryDirectory() }
+        schedule(at: now + random.milliseconds(50..<1500)) { self.writeToEveryDirectory() }
         let group = SimulationPlan.directory
         for node in nodes where node.condition == .running && node.published(of: group)?.isLeader == true {
             let region = Region(name: "extra\(random.draw(below: 20))", cloud: "aws", jurisdictions: ["EU"])
@@ -133,10 +135,7 @@ extension SimulatedFederation {
         var start = HistoryStart(after: status.term, lastIndex: last.index)
         start.claimDirectory(claim, of: cluster, header: SimulatedManager.header(at: node.clock.date(now)))
         record(.management, node, about: group, "go on alone, although fenced")
-        if plan.faults.contains(.writeCrashes), random.draw(below: 3) == 0 {
-            node.disk.keepsLastWrite = random.draw(below: 2) == 0
-            node.disk.writesLeft = random.draw(below: 14)
-        }
+        perhapsDie(node, withinWrites: 14)
         turn(node, [.forceSoleMember(group, start) { _ in }])
         guard node.condition == .running else { return events.note(.crashUnderFence) }
         if node.isFenced { liftFence(of: node) }
@@ -172,7 +171,7 @@ extension SimulatedFederation {
             checker.require(
                 recovery.isUnaware || target.directory.node(UInt16(node.number))?.storeID != node.storeID, "I87",
                 "the directory still names the disk of \(node.name), which has an abandoned history")
-            lose(node, among: [], returningAt: now + milliseconds(0..<3000))
+            lose(node, among: [], returningAt: now + random.milliseconds(0..<3000))
         }
     }
 
@@ -180,6 +179,10 @@ extension SimulatedFederation {
     func destroyDiskIfForgotten(of node: SimulatedNode) {
         guard disaster.fencedRecovery?.forgottenDisks.contains(node.storeID) == true else { return }
         record(.management, node, "its forgotten disk is destroyed")
+        let isOfMove = !plan.placements.flatMap(\.holders).contains(node.number)
+        if isOfMove, node.epochKeys.values.contains(where: { !$0.isEmpty }) {
+            events.note(.diskOfForgottenMoveDestroyed)
+        }
         node.epochKeys = [:]
     }
 

@@ -89,7 +89,9 @@ extension SimulatedFederation {
         node.isFenced = true
         turn(node, [.fence(reason)])
         // Operators restart what does not serve.
-        if random.draw(below: 3) == 0 { crash(node, drawCrashMode(), isSeen: true, restartAfter: 50_000_000) }
+        if streams[.returningDisks].draw(below: 3) == 0 {
+            crash(node, drawCrashMode(), isSeen: true, restartAfter: 50_000_000)
+        }
     }
 }
 

@@ -6,6 +6,8 @@ import Raft
 /// A holder is away while its placement moves, and the others are lost once the new voters are in. Operators
 /// recover from the most advanced replica that is left, whether or not its node is still a holder.
 extension SimulatedFederation {
+    private var random: RandomStream { streams[.missedMoves] }
+
     /// The absent holder stays or leaves. At most two voters of the directory are among the others.
     private static let movesOfFirstHolders = [[3, 4, 7], [3, 4, 6], [3, 6, 7]]
 
@@ -36,17 +38,6 @@ extension SimulatedFederation {
     func bringAbsentHolderBack() {
         absentHolder.isSwitchedOff = false
         restart(absentHolder)
-    }
-
-    /// As in `PlacementController`, the directory's word alone destroys no key: a quorum of the group must agree.
-    func isDispensable(_ group: GroupID, at node: SimulatedNode) -> Bool {
-        guard let leader = leader(of: group), answers(leader, node), let view = leader.view(of: group),
-            let members = leader.core?.status(of: group)?.membership
-        else { return false }
-        let answering = members.voters.count { answers(self.node(SimulatedNode.number(of: $0)), leader) }
-        let departure = target.directory.group(group.rawValue)?.departure(of: node.replica.node)
-        return 2 * answering > members.voters.count && departure?.state == .released
-            && view.holder(node.replica.rawValue) == nil
     }
 
     /// Every node with a log counts as a survivor, as in the survey of `placement recover`.

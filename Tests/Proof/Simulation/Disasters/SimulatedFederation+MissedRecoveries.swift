@@ -6,6 +6,8 @@ import Wire
 /// Two of a placement's three holders miss its recovery, and the directory then forgets that it has fenced them. They
 /// serve the earlier history until operators continue the later one, which the third holder has kept.
 extension SimulatedFederation {
+    private var random: RandomStream { streams[.missedRecoveries] }
+
     /// The holder from which the placement is recovered, both times.
     var holderOfLaterHistory: SimulatedNode { node(plan.placements[0].holders[0]) }
 
@@ -15,7 +17,7 @@ extension SimulatedFederation {
     /// Takes a majority of the directory's voters and of the placement's holders.
     func chooseNodesThatMissRecovery() -> [Int] {
         let others = target.voters.filter { $0 != holderOfLaterHistory.number }
-        return choose(target.voters.count / 2 + 1, of: others).sorted() + holdersOfEarlierHistory.map(\.number)
+        return random.choose(target.voters.count / 2 + 1, of: others).sorted() + holdersOfEarlierHistory.map(\.number)
     }
 
     /// A directory halts at a node that has more of it than the survivor. Operators give such a node an empty disk.
@@ -43,7 +45,7 @@ extension SimulatedFederation {
         recovery.absentees.removeAll { $0 === node }
         node.isGivenUp = true
         enterFence(node, because: refusal.text)
-        lose(node, among: [], returningAt: now + milliseconds(100..<6000))
+        lose(node, among: [], returningAt: now + random.milliseconds(100..<6000))
         return true
     }
 
@@ -51,7 +53,7 @@ extension SimulatedFederation {
     func stopEarlierHistory(in recovery: FencedRecovery) {
         guard !recovery.absentees.isEmpty, recovery.returning.isEmpty, random.draw(below: 40) == 0 else { return }
         let stopped = exchange(&recovery.absentees, with: [])
-        let returnsAt = now + milliseconds(100..<6000)
+        let returnsAt = now + random.milliseconds(100..<6000)
         record(.management, nil, "the holders of the earlier history are stopped")
         events.note(.earlierHistoryStopped)
         for node in stopped { lose(node, among: stopped.map(\.number), returningAt: returnsAt) }

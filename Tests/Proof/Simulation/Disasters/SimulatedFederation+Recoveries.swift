@@ -6,6 +6,8 @@ import Raft
 /// The steps of `RecoveryService` and `GroupFounder` around the production claim and `forceSoleMember`. Time passes
 /// between any two steps, and two operators know nothing of each other.
 extension SimulatedFederation {
+    private var random: RandomStream { streams[.recoveries] }
+
     /// The least time without a quorum before a recovery.
     static let patienceOfRecovery: UInt64 = 5_000_000_000
 
@@ -29,7 +31,7 @@ extension SimulatedFederation {
 
     /// Goes on with a command in the same process after a while. The command fails if the process ends first.
     func proceed(_ job: Disaster.Job, at node: SimulatedNode, _ step: @escaping () -> Void) {
-        let delay = 2 * plan.distance + milliseconds(0..<(random.draw(below: 4) == 0 ? 600 : 20))
+        let delay = 2 * plan.distance + random.milliseconds(0..<(random.draw(below: 4) == 0 ? 600 : 20))
         job.busyUntil = now + delay + 100_000_000
         schedule(at: now + delay) { [process = node.process] in
             if node.process == process, node.condition == .running { step() }
@@ -114,10 +116,7 @@ extension SimulatedFederation {
         let origin = Restoration.Origin(backup: "", group: job.group.rawValue, position: position, time: 0)
         let state = node.directory.state
         var unknown: [Wipe] = []
-        // The product always names them. Other runs keep their course, because tests pin some of their seeds.
-        if !plan.faults.isDisjoint(with: [.nonVoters, .missedMoves]), let row = state.group(job.group.rawValue),
-            let view = node.view(of: job.group)
-        {
+        if let row = state.group(job.group.rawValue), let view = node.view(of: job.group) {
             unknown = state.unknownDisks(
                 of: row, lost: lost.map(\.rawValue), holders: view.holders, lifecycle: view.lifecycle,
                 version: view.placement?.assignment?.version ?? 1)
@@ -170,11 +169,16 @@ extension SimulatedFederation {
 
     private func goOnAlone(with group: GroupID, _ start: HistoryStart, at node: SimulatedNode) {
         record(.management, node, about: group, "go on alone")
-        if plan.faults.contains(.writeCrashes), !worksAgain(group), random.draw(below: 3) == 0 {
-            node.disk.keepsLastWrite = random.draw(below: 2) == 0
-            node.disk.writesLeft = random.draw(below: 7)
-        }
+        if !worksAgain(group) { perhapsDie(node, withinWrites: 7) }
         turn(node, [.forceSoleMember(group, start) { _ in }])
         if node.condition == .down { events.note(.crashInHistoryStart) }
+    }
+
+    /// Lets the machine die in the middle of a third of the commands that begin a history.
+    func perhapsDie(_ node: SimulatedNode, withinWrites count: Int) {
+        let random = streams[.writeCrashes]
+        guard plan.faults.contains(.writeCrashes), random.draw(below: 3) == 0 else { return }
+        node.disk.keepsLastWrite = random.draw(below: 2) == 0
+        node.disk.writesLeft = random.draw(below: count)
     }
 }

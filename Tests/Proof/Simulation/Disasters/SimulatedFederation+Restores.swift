@@ -6,6 +6,8 @@ import Raft
 
 /// Backups, and operators who take a placement through the production `RestoreStep`s by the rows of any holder.
 extension SimulatedFederation {
+    private var random: RandomStream { streams[.restores] }
+
     private static let keptBackups = 4
     /// Few items in an entry, so that faults and rivals come between them.
     private static let itemsInEntry = 6
@@ -14,7 +16,7 @@ extension SimulatedFederation {
 
     func makeBackups() {
         guard pendingDisaster != nil || phase == .trouble else { return }
-        schedule(at: now + milliseconds(300..<1500)) { self.makeBackups() }
+        schedule(at: now + random.milliseconds(300..<1500)) { self.makeBackups() }
         for placement in plan.placements {
             let group = placement.group
             guard let leader = leader(of: group), let wrapper = wrapper(at: leader, group), wrapper.opensAllTenantKeys,
@@ -140,6 +142,7 @@ extension SimulatedFederation {
         guard let group = state.group(job.group.rawValue) else { return }
         let disks = state.disksAfterBackup(of: group, holders: view.holders, lifecycle: view.lifecycle)
         guard !disks.isEmpty else { return take(.finish(drawOpening(), attempt: attempt), for: job, at: node) }
+        events.note(.laterHolderNamed)
         let items = disks.map { BackupItem.formerHolder(FormerHolder($0, oldestEpoch: EpochNumber(0))) }
         take(.load(items, attempt: attempt), for: job, at: node) { [unowned self] _ in
             take(.finish(drawOpening(), attempt: attempt), for: job, at: node)
@@ -227,7 +230,7 @@ extension SimulatedFederation {
     /// Restores one of the keys whose versions operators destroy, into the running placement.
     func restoreKeysNowAndThen() {
         guard phase == .trouble, let group = plan.placements.first?.group else { return }
-        schedule(at: now + milliseconds(100..<900)) { self.restoreKeysNowAndThen() }
+        schedule(at: now + random.milliseconds(100..<900)) { self.restoreKeysNowAndThen() }
         var prefix = random.draw(below: 3) == 0 ? Self.transitName : "d"
         if plan.faults.contains(.objects), random.draw(below: 2) == 0 { prefix = Self.objectPrefix }
         guard checker.groups[group]?.mayLoseItsRows == false, let node = leader(of: group),

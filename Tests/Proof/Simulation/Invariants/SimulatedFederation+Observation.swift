@@ -16,6 +16,7 @@ extension SimulatedFederation {
         case .quarantined(let group, let reason):
             if node.shortened.contains(group) {
                 record(.local, node, about: group, "quarantined")
+                if !node.forgotten.contains(where: { $0.group == group }) { events.note(.quarantinedByLateAnswer) }
                 return self.events.note(.quarantined)
             }
             checker.fail("I6", "group \(group.rawValue) on \(node.name) was quarantined, but lost nothing: \(reason)")
@@ -48,6 +49,9 @@ extension SimulatedFederation {
             if new.isStopped { continue }
             checker.monotony(published.group, on: node.replica, from: old, to: new)
             if new.isLeader { observeLeader(node, published.group, from: old, to: new) }
+            if new.isLeader, new.applied > old.applied, isHeldInJoint(published.group, at: new.applied, core) {
+                node.replicas[place].heldInJointIn = new.term
+            }
             if new.applied > old.applied, let digest = try? node.disk.digest(of: published.group) {
                 if checker.equalDigests(published.group, at: new.applied, digest, on: node.replica) {
                     events.note(.digestsCompared)
@@ -68,6 +72,7 @@ extension SimulatedFederation {
                 seen.term == position.term, let log = try? node.disk.store.log(of: group)
             else { continue }
             checker.oneChangeAtATime(group, position, leader: node.replica, applied: seen.applied, log: log)
+            noteChange(at: position, of: group, by: node)
         }
         node.writtenChanges = []
     }

@@ -27,12 +27,12 @@ extension SimulatedFederation {
         }
     }
 
-    /// I29: no member wipes its replica, unless the placement is being removed.
+    /// I29: no member is released or wipes its replica, unless the placement is being removed.
     func checkWipe(of group: GroupID, at node: SimulatedNode) {
         guard let members = checker.groups[group]?.membership.value, !manager.desired(group).isEmpty else { return }
         checker.require(
             !members.contains(node.replica), "I29",
-            "group \(group.rawValue): \(node.name) wipes its replica as one of \(InvariantChecker.text(members))"
+            "group \(group.rawValue): \(node.name) is to wipe its replica as one of \(InvariantChecker.text(members))"
         )
     }
 
@@ -106,6 +106,6 @@ extension SimulatedFederation {
         events.note(target.replaced.contains(node.number) ? .nodeReplaced : .nodeRemoved)
         if target.dead.contains(node.number) { events.note(.nodeAbandoned) }
         // A node that misses its own removal disturbs the others for a while.
-        schedule(at: now + UInt64(random.draw(below: 3000)) * 1_000_000) { self.switchOff(node) }
+        schedule(at: now + streams[.nodeChanges].milliseconds(0..<3000)) { self.switchOff(node) }
     }
 }

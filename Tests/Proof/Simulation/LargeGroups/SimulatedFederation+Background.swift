@@ -7,6 +7,8 @@ import Storage
 /// The work that shards hand out. With the fault `backgroundWork` it takes as long as for a large group, so that
 /// elections, further offers, removals and crashes come between its steps.
 extension SimulatedFederation {
+    private var random: RandomStream { streams[.backgroundWork] }
+
     func startInBackground(_ work: BackgroundWork, at node: SimulatedNode) {
         guard plan.faults.contains(.backgroundWork) else { return work.run() }
         // Now and then it outlasts the sender's patience.
@@ -27,11 +29,7 @@ extension SimulatedFederation {
             guard !isLost else { return events.note(.crashInBackgroundWork) }
             events.note(.snapshotReadInBackground)
             record(.local, node, about: read.group, "has read a snapshot")
-            if phase == .trouble, plan.faults.contains(.writeCrashes), random.draw(below: 4) == 0 {
-                // The next write installs it.
-                node.disk.keepsLastWrite = random.draw(below: 2) == 0
-                node.disk.writesLeft = 0
-            }
+            perhapsDieAtInstallation(node)
             turn(node, [.snapshotRead(read)])
         }
     }

@@ -28,6 +28,8 @@ extension SimulationPlan {
 
 /// A quiet caller writes once to the first placement. Another one then writes more than the placement can remember.
 extension SimulatedFederation {
+    private var random: RandomStream { streams[.floods] }
+
     private static let quietCaller = "spiffe://simulation/workload/quiet"
     private static let floodingCaller = "spiffe://simulation/workload/flood"
     private static let writesAtOnce = 20
@@ -37,7 +39,7 @@ extension SimulatedFederation {
             let missing = try? KeyName(parsing: "\(placement.name)/acme/missing")
         else { return }
         schedule(at: now + 50_000_000) { self.operateFlood() }
-        guard let node = anyNode(in: placement.group) else { return }
+        guard let node = anyNode(in: placement.group, by: random) else { return }
         guard flood.isQuietWriteAcknowledged else {
             let payload = Self.write(.raiseFeatureLevel(FeatureLevel.sharedIdempotency), 0, by: Self.quietCaller)
             let purpose = Purpose.maintenance { if $0 { self.flood.isQuietWriteAcknowledged = true } }

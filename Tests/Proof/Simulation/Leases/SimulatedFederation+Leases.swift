@@ -5,16 +5,18 @@ import Raft
 /// Callers who lease, renew and revoke by what any node shows them, and programs that make the accounts follow. All
 /// changes are the production `LeaseEdit`s.
 extension SimulatedFederation {
+    private var random: RandomStream { streams[.leases] }
+
     private static let mostLeases = 4
     /// For how many true milliseconds a program keeps the database's lock before its session ends.
     private static let lockLife = 600..<1200
 
     func operateLeases() {
         guard phase == .trouble, let group = plan.placements.first?.group else { return }
-        schedule(at: now + milliseconds(30..<150)) { self.operateLeases() }
-        guard let node = anyNode(in: group), let view = servingView(of: group, at: node) else { return }
+        schedule(at: now + random.milliseconds(30..<150)) { self.operateLeases() }
+        guard let node = anyNode(in: group, by: random), let view = servingView(of: group, at: node) else { return }
         if let changes = nextLeaseChange(in: view, date: node.clock.date(now)) {
-            proposeWrite(changes, to: group, at: node)
+            proposeWrite(changes, to: group, at: node, by: random)
         }
         if database.lockedUntil.map({ $0 <= now }) ?? true { askForWork(in: group, at: node) }
     }
@@ -64,7 +66,7 @@ extension SimulatedFederation {
     /// Takes the lock first. An entry that changes nothing stands for the quorum's confirmation of the answer.
     private func askForWork(in group: GroupID, at node: SimulatedNode) {
         database.lock += 1
-        database.lockedUntil = now + milliseconds(Self.lockLife)
+        database.lockedUntil = now + random.milliseconds(Self.lockLife)
         let lock = database.lock
         let process = node.process
         let absent = ResourceID(kind: .database, tenant: nil, name: "none")
@@ -72,7 +74,7 @@ extension SimulatedFederation {
         let command = KeyCommand(.resources([.require(absent, expectedGeneration: 0)]), header: header)
         record(.management, node, about: group, "asks for a database's work")
         let purpose = Purpose.maintenance { [unowned self] isAccepted in
-            schedule(at: now + milliseconds(1..<20)) {
+            schedule(at: now + random.milliseconds(1..<20)) {
                 guard self.database.lock == lock else { return }
                 self.database.lockedUntil = nil
                 guard isAccepted, node.process == process, let view = self.servingView(of: group, at: node) else {
@@ -135,13 +137,13 @@ extension SimulatedFederation {
     private func later(
         about lease: AccountLease, in group: GroupID, decide: @escaping (AccountLease, KeyView, Int64) -> LeaseEdit?
     ) {
-        schedule(at: now + milliseconds(1..<(random.draw(below: 3) == 0 ? 500 : 30))) {
-            guard self.phase == .trouble, let node = self.anyNode(in: group),
+        schedule(at: now + random.milliseconds(1..<(random.draw(below: 3) == 0 ? 500 : 30))) {
+            guard self.phase == .trouble, let node = self.anyNode(in: group, by: self.random),
                 let view = self.servingView(of: group, at: node),
                 let current = view.allLeases.first(where: { $0.id == lease.id }),
                 let edit = decide(current, view, node.clock.date(self.now))
             else { return }
-            self.proposeWrite(view.changes(of: edit), to: group, at: node)
+            self.proposeWrite(view.changes(of: edit), to: group, at: node, by: self.random)
         }
     }
 }

@@ -5,6 +5,8 @@ import Raft
 /// Operators who make and destroy keys in the first placement, and in the one that exports, and ask for turnovers, at
 /// any node and without waiting for answers.
 extension SimulatedFederation {
+    private var random: RandomStream { streams[.turnover] }
+
     /// The clients' keys are of the first tenant. The last one destroys nothing, so its key is wrapped again.
     private static let tenants = ["acme", "acme", "beta", "gamma"]
 
@@ -15,7 +17,7 @@ extension SimulatedFederation {
         // A tenant key in the empty placement would keep every backup out.
         guard checker.groups[placement.group]?.mayLoseItsRows == false else { return }
         operateTransit(in: placement.group)
-        guard !target.isUpgrading, let node = anyNode(in: placement.group),
+        guard !target.isUpgrading, let node = anyNode(in: placement.group, by: random),
             let wrapper = wrapper(at: node, placement.group),
             let body = nextRequest(in: placement.name, by: wrapper)
         else { return }
@@ -44,7 +46,8 @@ extension SimulatedFederation {
         else { return nil }
         let id = KeyID(high: random.next(), low: random.next())
         var creation = KeyCommand.CreateKey(id: id, name: name, algorithm: .aes256, wrapped: wrapped)
-        creation.specification.isImported = view.featureLevel >= FeatureLevel.importedVersions && id.bytes[0] < 128
+        creation.specification.isImported =
+            view.featureLevel >= FeatureLevel.importedVersions && random.draw(below: 2) == 0
         creation.specification.isExportable = placement == exportingPlacement?.name
         if usesKeyDetails(in: view) { creation.attachments = drawAttachments() }
         return .createKey(creation)
@@ -89,7 +92,8 @@ extension SimulatedFederation {
                 let replica = ReplicaID(former.wipe.replica)
                 let node = node(SimulatedNode.number(of: replica))
                 let isGone = node.replica != replica || target.dead.contains(node.number)
-                guard isGone || !plan.isReconfigured && node.epochKeys[group] == nil, random.draw(below: 15) == 0,
+                guard isGone || !plan.isReconfigured && node.epochKeys[group] == nil,
+                    streams[.operators].draw(below: 15) == 0,
                     let leader = leader(of: group)
                 else { continue }
                 history.lostDisks[replica] = nil

@@ -17,6 +17,8 @@ struct VersionIdentity: Hashable {
 
 /// An operator who exports versions while a placement has approvers, and what the rows must say of it.
 extension SimulatedFederation {
+    private var random: RandomStream { streams[.approvals] }
+
     /// The placement with approvers, if operators make keys there. One that is to be removed must stay empty.
     var exportingPlacement: SimulationPlan.PlacementPlan? {
         let hasExports = plan.faults.contains([.turnover, .approvals]) && !plan.faults.contains(.placementRemovals)
@@ -26,7 +28,7 @@ extension SimulatedFederation {
     func exportKeys() {
         guard phase == .trouble, let group = exportingPlacement?.group else { return }
         schedule(at: now + UInt64(20 + random.draw(below: 100)) * 1_000_000) { self.exportKeys() }
-        guard !target.isUpgrading, let node = anyNode(in: group), let view = node.view(of: group),
+        guard !target.isUpgrading, let node = anyNode(in: group, by: random), let view = node.view(of: group),
             !view.approvers.isEmpty
         else { return }
         // An approval is for one command, so the choice changes only with the rows.

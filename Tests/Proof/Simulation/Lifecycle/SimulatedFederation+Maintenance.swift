@@ -40,6 +40,8 @@ final class SimulatedHolder {
 /// The loops of `EpochKeyDistributor` and `LifecycleController` around the production planners. Time passes between
 /// the choice of a step and its effect, so steps are taken from rows that are out of date.
 extension SimulatedFederation {
+    private var random: RandomStream { streams[.maintenance] }
+
     func runMaintenance() {
         for node in nodes where node.condition == .running && !node.isFenced {
             for holder in node.holders where holder.exists && !node.keepsReplica(of: holder.group) {
@@ -173,14 +175,10 @@ extension SimulatedFederation {
         schedule(at: now + time + UInt64(milliseconds) * 1_000_000) { [self] in
             guard holder.exists else { return }
             guard holder.node.condition == .running else { return later(at: holder, after: 100_000_000, body) }
-            guard strikes([.turnover, .crashes], oneIn: 100) else { return body() }
+            guard plan.faults.contains(.turnover), strikes(.crashes, oneIn: 100) else { return body() }
             events.note(.crashInTurnover)
             crash(holder.node, drawCrashMode(), isSeen: true, restartAfter: 300_000_000)
         }
-    }
-
-    func strikes(_ faults: Faults, oneIn count: Int) -> Bool {
-        phase == .trouble && now >= quietUntil && plan.faults.contains(faults) && random.draw(below: count) == 0
     }
 }
 

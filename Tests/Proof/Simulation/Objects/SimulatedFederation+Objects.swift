@@ -4,14 +4,17 @@ import Raft
 
 /// KMIP clients. They share a few Names, so that each passes from key to key while operators bring keys back.
 extension SimulatedFederation {
+    private var random: RandomStream { streams[.objects] }
+
     /// What the third part of such a key's name begins with.
     static let objectPrefix = "kmip-"
     static let objectNames = ["a", "b", "c"]
 
     func operateObjects() {
         guard phase == .trouble, let group = plan.placements.first?.group else { return }
-        schedule(at: now + milliseconds(20..<150)) { self.operateObjects() }
-        guard checker.groups[group]?.mayLoseItsRows == false, !target.isUpgrading, let node = anyNode(in: group),
+        schedule(at: now + random.milliseconds(20..<150)) { self.operateObjects() }
+        guard checker.groups[group]?.mayLoseItsRows == false, !target.isUpgrading,
+            let node = anyNode(in: group, by: random),
             let wrapper = wrapper(at: node, group), wrapper.view.featureLevel >= FeatureLevel.managedObjects,
             let placement = wrapper.view.placement?.placement.name,
             let tenant = try? TenantName(random.draw(below: 2) == 0 ? "beta" : "acme")

@@ -47,6 +47,8 @@ struct PartnershipHistory {
     var revoked: Set<KeyID> = []
     /// The subscriber's history in which it first said that a version is gone from its stores, since its delivery.
     var declaredGoneIn: [VersionIdentity: Int] = [:]
+    /// The owner's history in which its rows last showed an operator's word for the wipe of a version.
+    var attestedIn: [VersionIdentity: Int] = [:]
     /// The latest entries of these kinds in the owner's log.
     var lastVote: Entry?
     var lastRecovery: Entry?

@@ -5,6 +5,8 @@ import Raft
 /// I71: no approval from before a revocation or a recovery publishes a key, and none from before a removal adds the
 /// partner again.
 extension SimulatedPartnership {
+    private var random: RandomStream { streams[.partnerRivals] }
+
     /// What a second operator calls the subscriber.
     private static let otherName = "namesake"
 
@@ -35,14 +37,15 @@ extension SimulatedPartnership {
             let isRevocable = key.publication(to: subscriber.name) != nil || owner.federation.plan.revokesFirstRequests
             return isRevocable && approved.contains { $0.summary.contains(" \(key.name) ") }
         }
-        guard let key, strikes(oneIn: 3) else { return nil }
+        guard let key, strikes(oneIn: 3, by: random) else { return nil }
         note(key.publications.isEmpty ? .firstRequestRevoked : .approvedRequestRevoked)
         return .publication(.revoke(key.name, partner: subscriber.name))
     }
 
     /// Now and then a second operator asks to add the subscriber under another name, and the first one removes it.
     func removalAfterRequest(in view: KeyView) -> KeyCommand.Body? {
-        guard owner.federation.plan.hasRivalPartners, isTroubled, !view.approvers.isEmpty, strikes(oneIn: 4),
+        guard owner.federation.plan.hasRivalPartners, isTroubled, !view.approvers.isEmpty,
+            strikes(oneIn: 4, by: random),
             let partner = view.partner(named: subscriber.name)
         else { return nil }
         guard view.approvalRequests.contains(where: { $0.summary.contains(Self.otherName) }) else {
@@ -69,7 +72,9 @@ extension SimulatedPartnership {
 }
 
 extension SimulationPlan {
-    fileprivate var hasRivalPublishers: Bool { seed % 2 == 1 }
-    fileprivate var revokesFirstRequests: Bool { seed % 8 == 5 }
-    fileprivate var hasRivalPartners: Bool { seed % 8 == 7 }
+    /// Half of the seeds have rival publishers, and two eighths a further kind of rival each.
+    private var rivals: Int { choice("partners/rivals").draw(below: 8) }
+    fileprivate var hasRivalPublishers: Bool { rivals < 4 }
+    fileprivate var revokesFirstRequests: Bool { rivals == 0 }
+    fileprivate var hasRivalPartners: Bool { rivals == 1 }
 }

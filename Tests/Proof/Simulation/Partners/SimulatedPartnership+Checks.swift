@@ -20,8 +20,12 @@ extension SimulatedPartnership {
         } else if let command = try? KeyCommandCodec.decode(payload) {
             let entry = PartnershipHistory.Entry(history: known.number, index: index.rawValue)
             // A new history may lack the partner's latest row, also in the entries before the recovery's own.
-            if history.followedHistory != known.number { history.isPartnerForbidden = nil }
+            if history.followedHistory != known.number, history.isPartnerForbidden.take() == true {
+                let laws = known.wraps.view.partner(named: subscriber.name)?.operatedUnder
+                if laws?.contains(Self.forbiddenLaw) == false { note(.forbiddenPartnerRowLost) }
+            }
             history.followedHistory = known.number
+            noteIfLate(command.body)
             followApprovals(of: command.body, at: entry)
             follow(command.body, leaving: outcome.key)
         }

@@ -15,6 +15,8 @@ struct SkippedDays {
 
 /// Lets about a week pass while the link is cut, so that copies come close to their wipe, or reach it.
 extension SimulatedPartnership {
+    private var random: RandomStream { streams[.partnerDays] }
+
     /// Longer than any lease and the seven days after it.
     private static let overdue = 7 * Milliseconds.day + Milliseconds.hour
     private static let tooShort = 6 * Milliseconds.day
@@ -41,7 +43,7 @@ extension SimulatedPartnership {
         guard let skipped = history.skipped, now < skipped.beganAt + Self.longestCounting,
             subscriber.history == number, let elapsed = subscriber.view?.lifecycle.elapsed
         else { return }
-        let pause = milliseconds(150..<300)
+        let pause = random.milliseconds(150..<300)
         // The leader needs a moment to see what is due.
         cutUntil = max(cutUntil, now + 3 * pause)
         guard elapsed < goal else {

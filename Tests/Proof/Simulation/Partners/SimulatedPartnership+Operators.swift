@@ -4,6 +4,8 @@ import Raft
 
 /// The operators of both sides. They act at any node, by its rows, and wait for no answer.
 extension SimulatedPartnership {
+    private var random: RandomStream { streams[.partners] }
+
     static let requester = "spiffe://simulation/partnership/"
     /// What the names of the published keys begin with.
     static let keyPrefix = "shared"
@@ -21,7 +23,7 @@ extension SimulatedPartnership {
     // MARK: The owner
 
     func operateOwner() {
-        guard !owner.federation.target.isUpgrading, let holder = owner.anyHolder() else { return }
+        guard !owner.federation.target.isUpgrading, let holder = owner.anyHolder(by: random) else { return }
         if let body = preparation(in: holder.view) {
             propose(body, as: "admin", at: holder, of: owner)
         } else if let body = isTroubled ? nextChange(at: holder) : nextRepair(in: holder.view), !isOverloaded(owner) {
@@ -55,10 +57,11 @@ extension SimulatedPartnership {
             guard isTroubled, isAllowed, let next else { return .access(.setApprovers(approvers)) }
             return .publication(.publish(next.name, partner: subscriber.name, terms(of: next)))
         }
-        if !isAllowed, !isTroubled || view.partner(named: subscriber.name) == nil || strikes(oneIn: 5) {
+        if !isAllowed, !isTroubled || view.partner(named: subscriber.name) == nil || strikes(oneIn: 5, by: random) {
             return adding(subscriber, operatedUnder: "EU", to: view)
         }
-        guard isTroubled, isAllowed, let key = unpublished, key.publications.isEmpty || strikes(oneIn: 6) else {
+        guard isTroubled, isAllowed, let key = unpublished, key.publications.isEmpty || strikes(oneIn: 6, by: random)
+        else {
             return nil
         }
         approvers.members = [Self.approver]
@@ -102,8 +105,8 @@ extension SimulatedPartnership {
             return .createKey(creation)
         }
         let key = living[random.draw(below: living.count)]
-        if owner.federation.plan.faults.contains(.caches), random.draw(below: 6) == 0 {
-            return .lifecycle(.setCaching(key.name, SimulatedFederation.drawCachePolicy { random.draw(below: $0) }))
+        if owner.federation.plan.faults.contains(.caches), streams[.caches].draw(below: 6) == 0 {
+            return .lifecycle(.setCaching(key.name, SimulatedFederation.drawCachePolicy(by: streams[.caches])))
         }
         switch random.draw(below: 80) {
         case 0: return .publication(.revoke(key.name, partner: subscriber.name))
@@ -154,7 +157,9 @@ extension SimulatedPartnership {
     // MARK: The subscriber
 
     func operateSubscriber() {
-        guard isTroubled, let holder = subscriber.anyHolder(), let body = nextSubscriberRequest(in: holder.view) else {
+        guard isTroubled, let holder = subscriber.anyHolder(by: random),
+            let body = nextSubscriberRequest(in: holder.view)
+        else {
             return
         }
         propose(body, as: "admin", at: holder, of: subscriber)
@@ -168,7 +173,7 @@ extension SimulatedPartnership {
         let subscriptions = view.subscriptions
         let wanted = (owner.view.map(sharedKeys) ?? []).first { key in
             let present = subscriptions.first { $0.source == key.name }
-            return !key.isDestroyed && (present == nil || present?.wipe != nil && strikes(oneIn: 4))
+            return !key.isDestroyed && (present == nil || present?.wipe != nil && strikes(oneIn: 4, by: random))
         }
         if let wanted {
             let text = "\(subscriber.placement.name)/acme/\(wanted.name.key)-\(random.draw(below: 2))"

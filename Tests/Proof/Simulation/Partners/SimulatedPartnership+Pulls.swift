@@ -6,6 +6,8 @@ import Raft
 /// The puller and the owner's handler around the production `PullTicket` and `PullResponder`. The link loses, delays
 /// and duplicates messages, and a subscriber that gives up on a pull still takes its late answer.
 extension SimulatedPartnership {
+    private var random: RandomStream { streams[.partnerLink] }
+
     /// One subscription's part of a pull, and what is true of its sending.
     struct Pull {
         let ticket: PullTicket
@@ -37,7 +39,7 @@ extension SimulatedPartnership {
                 return PullTicket(
                     for: subscription.name, in: holder.view, settledIndex: settledIndex, now: node.clock.date(now))
             }
-            pullingUntil[node.number] = now + milliseconds(60..<300)
+            pullingUntil[node.number] = now + random.milliseconds(60..<300)
             for (request, page) in PullTicket.requests(for: tickets, of: placement) {
                 require((try? request.check()) != nil, "I70", "the subscriber has made a malformed request")
                 for ticket in page {
@@ -64,17 +66,17 @@ extension SimulatedPartnership {
     }
 
     private func carry(_ arrival: @escaping () -> Void) {
-        guard now >= cutUntil || !isTroubled, !strikes(oneIn: 12) else { return }
-        after(milliseconds(strikes(oneIn: 15) ? 300..<2500 : 2..<40), arrival)
-        if strikes(oneIn: 30) { after(milliseconds(2..<1500), arrival) }
+        guard now >= cutUntil || !isTroubled, !strikes(oneIn: 12, by: random) else { return }
+        after(random.milliseconds(strikes(oneIn: 15, by: random) ? 300..<2500 : 2..<40), arrival)
+        if strikes(oneIn: 30, by: random) { after(random.milliseconds(2..<1500), arrival) }
     }
 
     // MARK: The owner
 
     private func receive(_ pull: Pull) {
-        guard let holder = owner.anyHolder(), let committed = owner.view?.position.index else { return }
+        guard let holder = owner.anyHolder(by: random), let committed = owner.view?.position.index else { return }
         // This stands for the quorum read.
-        after(milliseconds(1..<50)) { [unowned self] in
+        after(random.milliseconds(1..<50)) { [unowned self] in
             guard canAnswer(holder), holder.view.position.index >= committed,
                 let site = holder.view.partner(named: subscriber.name)?.site
             else { return }
@@ -83,7 +85,7 @@ extension SimulatedPartnership {
                 now: holder.node.clock.date(now))
             if let key = responder.delivery?.key { noteDeclarations(in: pull, about: key) }
             // A busy node proposes nothing, and still answers.
-            guard let command = responder.command, !strikes(oneIn: 8) else {
+            guard let command = responder.command, !strikes(oneIn: 8, by: random) else {
                 return respond(to: pull, by: responder, after: nil, at: holder)
             }
             propose(command, as: "partner", at: holder, of: owner) { [unowned self] outcome in

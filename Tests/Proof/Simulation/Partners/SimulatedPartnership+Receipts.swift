@@ -16,6 +16,13 @@ extension SimulatedPartnership {
     func checkReceipts(of key: Key, in view: KeyView) {
         for version in key.versions where version.state == .destroyed {
             let identity = VersionIdentity(version, of: key)
+            if let line = version.delivery(to: subscriber.name) {
+                if !line.attestedBy.isEmpty {
+                    history.attestedIn[identity] = owner.history
+                } else if history.attestedIn.removeValue(forKey: identity) == owner.history {
+                    if line.wipe.goneFromStores == nil { note(.attestedReceiptReopened) }
+                }
+            }
             guard let material = history.material[identity], !history.forgotten.contains(identity),
                 version.delivery(to: subscriber.name)?.attestedBy.isEmpty != false,
                 let receipt = view.receipt(for: version)

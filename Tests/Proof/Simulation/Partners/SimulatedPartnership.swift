@@ -21,8 +21,8 @@ final class SimulatedPartnership {
         var history: Int { known?.number ?? 0 }
 
         /// A running holder of the kept history.
-        func anyHolder() -> SimulatedHolder? {
-            guard view != nil, let node = federation.anyNode(in: group), isTrusted(node) else { return nil }
+        func anyHolder(by random: RandomStream) -> SimulatedHolder? {
+            guard view != nil, let node = federation.anyNode(in: group, by: random), isTrusted(node) else { return nil }
             return node.holder(of: group)
         }
 
@@ -33,10 +33,11 @@ final class SimulatedPartnership {
 
     /// The true time by which the faults begin in any case.
     private static let longestCalm: UInt64 = 15_000_000_000
+    /// How long a proposal takes at most that neither the network nor a backlog delays.
+    private static let timeToCommit: UInt64 = 3_000_000_000
 
     let owner: Side
     let subscriber: Side
-    var random: Randomness
     var history = PartnershipHistory()
     /// Until then the link carries nothing.
     var cutUntil: UInt64 = 0
@@ -58,7 +59,6 @@ final class SimulatedPartnership {
         else { return nil }
         owner = Side(federation: publishing, placement: published, name: "shop")
         subscriber = Side(federation: subscribing, placement: subscribed, name: "bank")
-        random = Randomness(seed: plan.draws ^ 0x9A27_4E25)
         publishing.partnership = self
         subscribing.partnership = self
     }
@@ -66,6 +66,8 @@ final class SimulatedPartnership {
     /// The true time. The federation whose event is due first runs first, so the other one is never ahead.
     var now: UInt64 { max(owner.federation.now, subscriber.federation.now) }
     var isTroubled: Bool { owner.federation.phase != .healing || subscriber.federation.phase != .healing }
+    /// What concerns both sides is drawn from the owner's streams.
+    var streams: RandomStreams { owner.federation.streams }
     var hasHadDisaster: Bool { owner.history + subscriber.history > 0 }
 
     /// Runs both federations to their end. The trace is the owner's, and has the steps of the link.
@@ -74,12 +76,14 @@ final class SimulatedPartnership {
         defer { for side in [owner, subscriber] { side.federation.end() } }
         for federation in running { federation.begin() }
         keepCalm()
-        repeatUntilRest(every: 20..<120) { $0.operateOwner() }
-        repeatUntilRest(every: 50..<250) { $0.operateSubscriber() }
-        repeatUntilRest(every: 40..<100) { $0.pull() }
-        repeatUntilRest(every: 500..<3000) { $0.cutLink() }
-        if owner.federation.plan.skipsDays { repeatUntilRest(every: 1000..<4000) { $0.skipDays() } }
-        repeatUntilRest(every: 50..<51) { $0.look() }
+        repeatUntilRest(every: 20..<120, by: streams[.partners]) { $0.operateOwner() }
+        repeatUntilRest(every: 50..<250, by: streams[.partners]) { $0.operateSubscriber() }
+        repeatUntilRest(every: 40..<100, by: streams[.partnerLink]) { $0.pull() }
+        repeatUntilRest(every: 500..<3000, by: streams[.partnerLink]) { $0.cutLink() }
+        if owner.federation.plan.skipsDays {
+            repeatUntilRest(every: 1000..<4000, by: streams[.partnerDays]) { $0.skipDays() }
+        }
+        repeatUntilRest(every: 50..<51, by: streams[.partners]) { $0.look() }
         while let next = running.min(by: { $0.nextEventAt < $1.nextEventAt }) {
             guard case .ended(let violation) = next.step() else { continue }
             running.removeAll { $0 === next }
@@ -117,12 +121,27 @@ final class SimulatedPartnership {
     private func look() {
         checkBothSides()
         // What operators have proposed during the faults may still be committed for a while.
-        let healingSince = max(owner.federation.healingSince, subscriber.federation.healingSince)
-        let longestDelay: UInt64 = owner.federation.plan.faults.contains(.longDelays) ? 10_000_000_000 : 0
-        guard !isTroubled, now > max(healingSince + longestDelay, lastAttestedAt) + 3_000_000_000 else { return }
+        guard !isTroubled, now > max(healingSince + longestDelay, lastAttestedAt) + Self.timeToCommit else { return }
         guard [owner, subscriber].allSatisfy(hasAppliedBacklog), unsettled == nil else { return }
         record("the partners are at rest")
         isAtRest = true
+    }
+
+    private var healingSince: UInt64 { max(owner.federation.healingSince, subscriber.federation.healingSince) }
+    private var longestDelay: UInt64 { owner.federation.plan.faults.contains(.longDelays) ? 10_000_000_000 : 0 }
+
+    /// Counts the owner's entries that the partners would have missed if they had come to rest sooner.
+    func noteIfLate(_ body: KeyCommand.Body) {
+        guard !isTroubled, now > healingSince + Self.timeToCommit else { return }
+        let isPastDelays = now > healingSince + longestDelay + Self.timeToCommit
+        switch body {
+        // With narrow limits the entry may have been late in the log, and not on the network.
+        case .lifecycle(.changeState) where !isPastDelays && owner.federation.plan.limits == SimulationPlan.Limits():
+            note(.destructionDelayedByNetwork)
+        case .access(.setApprovers(let approvers)) where isPastDelays && !approvers.isEmpty:
+            note(.approversLeftInBacklog)
+        default: break
+        }
     }
 
     /// A group that commits one entry per round trip can take half a minute for what it has already appended.
@@ -136,15 +155,18 @@ final class SimulatedPartnership {
     }
 
     private func cutLink() {
+        let random = streams[.partnerLink]
         guard isTroubled, !history.appliedLeases.isEmpty, now >= cutUntil, random.draw(below: 2) == 0 else { return }
-        cutUntil = now + milliseconds(200..<5000)
+        cutUntil = now + random.milliseconds(200..<5000)
         record("the link is cut")
     }
 
-    private func repeatUntilRest(every pause: Range<Int>, _ body: @escaping (SimulatedPartnership) -> Void) {
-        after(milliseconds(pause)) { [unowned self] in
+    private func repeatUntilRest(
+        every pause: Range<Int>, by random: RandomStream, _ body: @escaping (SimulatedPartnership) -> Void
+    ) {
+        after(random.milliseconds(pause)) { [unowned self] in
             if owner.federation.phase != .setup, subscriber.federation.phase != .setup { body(self) }
-            repeatUntilRest(every: pause, body)
+            repeatUntilRest(every: pause, by: random, body)
         }
     }
 
@@ -158,12 +180,7 @@ final class SimulatedPartnership {
         }
     }
 
-    /// Nanoseconds.
-    func milliseconds(_ range: Range<Int>) -> UInt64 {
-        UInt64(range.lowerBound + random.draw(below: range.count)) * 1_000_000
-    }
-
-    func strikes(oneIn count: Int) -> Bool { isTroubled && random.draw(below: count) == 0 }
+    func strikes(oneIn count: Int, by random: RandomStream) -> Bool { isTroubled && random.draw(below: count) == 0 }
     func note(_ event: RareEvent) { owner.federation.events.note(event) }
     func record(_ words: @autoclosure () -> String) { owner.federation.record(.management, nil, words()) }
 
@@ -174,7 +191,7 @@ final class SimulatedPartnership {
 
 extension SimulationPlan {
     /// Whether days pass at the subscriber.
-    fileprivate var skipsDays: Bool { seed % 5 == 0 }
+    fileprivate var skipsDays: Bool { choice("partners/skips-days").draw(below: 5) == 0 }
 
     /// The plans of both federations. A disaster strikes the owner, the subscriber, or both.
     fileprivate var partnerPlans: (owner: SimulationPlan, subscriber: SimulationPlan) {
@@ -202,8 +219,9 @@ extension SimulationPlan {
             subscriber.faults.remove(.turnover)
             subscriber.limits = Limits()
         }
-        if seed % 3 == 1 { subscriber.faults.subtract(.disasters) }
-        if seed % 3 == 2 { owner.faults.subtract(.disasters) }
+        let spared = choice("partners/spared-side").draw(below: 3)
+        if spared == 1 { subscriber.faults.subtract(.disasters) }
+        if spared == 2 { owner.faults.subtract(.disasters) }
         return (owner, subscriber)
     }
 }

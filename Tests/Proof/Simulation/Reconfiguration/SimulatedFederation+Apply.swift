@@ -4,6 +4,8 @@ import Raft
 
 /// The part of `topology apply`: tells the directory what is wanted, one command at a time. Nodes do the rest.
 extension SimulatedFederation {
+    private var random: RandomStream { streams[.operators] }
+
     /// The operators' next request to one group.
     func applyTarget(_ place: Int) {
         let work = manager.work[place]

@@ -3,6 +3,14 @@ import KeyModel
 import KeyReplication
 import Raft
 
+/// The address of one node that another one has not learned yet.
+struct UnknownAddress {
+    let owner: Int
+    let stranger: Int
+    /// Whether the owner no longer listens where the other one looks for it.
+    let isOfMovedHost: Bool
+}
+
 /// Operators who change their minds about the topology, also before the last change is complete.
 extension SimulatedFederation {
     /// What the trouble lasts longer: a change takes a dozen commits, and some are to follow each other.
@@ -19,36 +27,33 @@ extension SimulatedFederation {
     }
 
     private func repeatChange(_ kind: Faults, every milliseconds: Int) {
+        let random = streams[kind]
         schedule(at: now + UInt64(1 + random.draw(below: 2 * milliseconds)) * 1_000_000) { [self] in
             guard phase == .trouble else { return }
-            if now >= quietUntil { reconfigure(kind) }
+            if now >= quietUntil { reconfigure(kind, by: random) }
             repeatChange(kind, every: milliseconds)
         }
     }
 
-    func reconfigure(_ kind: Faults) {
-        if kind == .certificateChanges { return resetConnections(of: nodes[random.draw(below: nodes.count)]) }
+    func reconfigure(_ kind: Faults, by random: RandomStream) {
+        if kind == .certificateChanges { return resetConnections(by: random) }
         guard target.directory.canReconfigure, manager.wiped == nil, !nodes.contains(where: \.mustBeWiped) else {
             return
         }
         trace.absorb(kind.rawValue)
         switch kind {
-        case .replicaChanges: changeReplicas()
-        case .nodeChanges: changeNodes()
+        case .replicaChanges: changeReplicas(by: random)
+        case .nodeChanges: changeNodes(by: random)
         case .voterChanges:
-            target.voters = choose(min(3 + 2 * random.draw(below: 2), (staying.count - 1) | 1), of: staying).sorted()
+            let count = min(3 + 2 * random.draw(below: 2), (staying.count - 1) | 1)
+            target.voters = random.choose(count, of: staying).sorted()
             record(.management, nil, "the directory's voters should be \(target.voters)")
-        case .addressChanges: changeAddress()
-        default: removePlacement()
+        case .addressChanges: changeAddress(by: random)
+        default: removePlacement(by: random)
         }
     }
 
     var staying: [Int] { manager.desired(SimulationPlan.directory) }
-
-    func choose(_ count: Int, of numbers: [Int]) -> [Int] {
-        var rest = numbers
-        return (0..<min(count, numbers.count)).map { _ in rest.remove(at: random.draw(below: rest.count)) }
-    }
 
     func candidates(for group: GroupID, among numbers: [Int]) -> [Int] {
         numbers.filter { plan.permits(group, region: node($0).region) && !manager.desired(group).contains($0) }
@@ -57,20 +62,20 @@ extension SimulatedFederation {
     // MARK: Placements
 
     /// Half of all changes are about one placement, so that its replicas come back to where they were.
-    private func changeReplicas() {
+    private func changeReplicas(by random: RandomStream) {
         let place = 1 + random.draw(below: 2) * random.draw(below: plan.placements.count)
         let (group, holders) = (manager.work[place].group, manager.work[place].desired)
         guard !holders.isEmpty else { return }
         let free = candidates(for: group, among: staying)
         let other = holders.count == 3 ? 5 : 3
         let size = random.draw(below: 2) == 0 && other <= holders.count + free.count ? other : holders.count
-        let added = choose(
+        let added = random.choose(
             size == holders.count ? min(size, 1 + random.draw(below: 3)) : max(0, size - holders.count), of: free)
-        manager.work[place].desired = choose(size - added.count, of: holders) + added
+        manager.work[place].desired = random.choose(size - added.count, of: holders) + added
         record(.management, nil, about: group, "should be on \(manager.work[place].desired)")
     }
 
-    private func removePlacement() {
+    private func removePlacement(by random: RandomStream) {
         let placement = plan.placements[random.draw(below: plan.placements.count)]
         if checker.groups[placement.group]?.keys.isEmpty == false, let leader = leader(of: placement.group) {
             submit(SimulatedManager.payload(.close), to: placement.group, at: leader, for: .removalWithKeys)
@@ -83,11 +88,11 @@ extension SimulatedFederation {
     // MARK: Nodes
 
     /// Adds a node, removes one, or both.
-    private func changeNodes() {
+    private func changeNodes(by random: RandomStream) {
         let old = node(staying[random.draw(below: staying.count)])
         let dies = random.draw(below: 2) == 0 && mayLoseDisk(old)
         let kind = random.draw(below: 3)
-        let new = kind > 0 ? addNode() : nil
+        let new = kind > 0 ? addNode(by: random) : nil
         guard kind < 2, release(old.number, to: new) else { return }
         record(.management, old, dies ? "is dead for good" : "should leave")
         target.leaving.append(old.number)
@@ -97,7 +102,7 @@ extension SimulatedFederation {
         switchOff(old)
     }
 
-    private func addNode() -> Int? {
+    private func addNode(by random: RandomStream) -> Int? {
         guard !target.spares.isEmpty else { return nil }
         let new = node(target.spares.removeFirst())
         record(.management, new, "should join")
@@ -132,7 +137,7 @@ extension SimulatedFederation {
     }
 
     /// New ports are assigned in the directory; a machine that moves is started with the new file.
-    private func changeAddress() {
+    private func changeAddress(by random: RandomStream) {
         guard staying.allSatisfy(isRegistered) else { return }
         let node = node(staying[random.draw(below: staying.count)])
         let host = "\(node.name)-\(now / 1_000_000)"
@@ -140,19 +145,27 @@ extension SimulatedFederation {
         record(.management, node, "should be at \(host)")
         // The others learn of the new host by the directory, which needs a majority without this node for that.
         let hasDeadMember = target.dead.contains { target.directory.node(UInt16($0))?.isRemoved == false }
-        guard random.draw(below: 2) == 0, !hasDeadMember, othersKnowEachOther(without: node) else { return }
+        guard random.draw(below: 2) == 0, !hasDeadMember else { return }
+        let unknown = unknownAddresses(without: node)
+        guard unknown.isEmpty else { return noteDelayOfMove(by: unknown) }
         node.file = target.endpoints
         crash(node, isSeen: true, restartAfter: 300_000_000)
     }
 
-    /// Whether each other node has applied the present addresses of all of them. The leader's directory does not show
+    /// The present addresses of the other nodes that one of them has not applied. The leader's directory does not show
     /// that: a node that missed the last move would reach nobody after the next one. A node that is to leave counts,
     /// because it may still have a vote.
-    func othersKnowEachOther(without absent: SimulatedNode) -> Bool {
+    func unknownAddresses(without absent: SimulatedNode) -> [UnknownAddress] {
         let others = nodes.filter { $0 !== absent }
-        return others.allSatisfy { node in
+        return others.flatMap { node -> [UnknownAddress] in
             let state = node.directory.state
-            return others.allSatisfy { state.node(UInt16($0.number))?.endpoints == target.endpoints[$0.number - 1] }
+            return others.compactMap { peer in
+                let known = state.node(UInt16(peer.number))?.endpoints
+                let present = target.endpoints[peer.number - 1]
+                guard known != present else { return nil }
+                let hasMoved = known != nil && peer.file[peer.number - 1] == present
+                return UnknownAddress(owner: peer.number, stranger: node.number, isOfMovedHost: hasMoved)
+            }
         }
     }
 
@@ -165,6 +178,7 @@ extension SimulatedFederation {
 
     /// Restarts one node with the other program, until all have the new one.
     private func upgrade() {
+        let random = streams[.upgrades]
         let outdated = nodes.filter(\.isOutdated)
         guard !outdated.isEmpty else {
             target.isUpgrading = false
@@ -181,7 +195,8 @@ extension SimulatedFederation {
     }
 
     /// Both ends take the other for dead, though neither is, and connect again a moment later.
-    private func resetConnections(of node: SimulatedNode) {
+    private func resetConnections(by random: RandomStream) {
+        let node = nodes[random.draw(below: nodes.count)]
         guard node.condition == .running else { return }
         record(.fault, node, "a new certificate ends its connections")
         events.note(.connectionsReset)

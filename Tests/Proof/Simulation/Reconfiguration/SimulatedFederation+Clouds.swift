@@ -6,6 +6,8 @@ import Sovereignty
 /// Operators who raise and lower survival goals and change the clouds of regions, and clouds that fail. The operators
 /// ask nobody first and do not wait for moves, so the directory alone has to keep the goals true.
 extension SimulatedFederation {
+    private var random: RandomStream { streams[.clouds] }
+
     func operateClouds() {
         schedule(at: now + UInt64(100 + random.draw(below: 600)) * 1_000_000) { self.operateClouds() }
         guard target.directory.cluster?.featureLevel ?? 0 >= FeatureLevel.cloudSurvival else { return }
@@ -83,6 +85,7 @@ extension SimulatedFederation {
         record(.management, nil, "\(region.name) should be in cloud \(cloud)")
         let changed = Region(name: region.name, cloud: cloud, jurisdictions: region.jurisdictions)
         tellDirectory(.putRegion(changed)) { [unowned self] refusal in
+            if refusal != nil, isOnlyDemotedVoter(number) { events.note(.cloudKeptForDemotedVoter) }
             events.note(refusal == nil ? .cloudChanged : .cloudChangeRefused)
         }
     }

@@ -7,6 +7,8 @@ import Storage
 /// The controllers of each node. They act by the node's own copy of the directory, however far that lags. The steps of
 /// leaders are those of production; the loops around them are not, because those await.
 extension SimulatedFederation {
+    private var random: RandomStream { streams[.controllers] }
+
     func runControllers() {
         observeDirectory()
         for node in nodes where node.condition == .running && !node.isFenced {
@@ -100,8 +102,9 @@ extension SimulatedFederation {
     /// The replica, the epoch key and the confirmation are a step each, so that crashes come between them.
     private func wipe(_ group: GroupID, at node: SimulatedNode, _ departure: Departure) {
         if node.place(of: group) != nil {
-            // Other runs lose no group in a move. They keep their course, because tests pin some of their seeds.
-            guard !plan.faults.contains(.missedMoves) || isDispensable(group, at: node) else { return }
+            // Only a recovery from a former holder can make a member of a node that the directory has released.
+            if !plan.faults.contains(.missedMoves) { checkWipe(of: group, at: node) }
+            guard isDispensable(group, at: node) else { return }
             checkWipe(of: group, at: node)
             record(.management, node, about: group, "wipes its replica")
             removeReplica(of: group, at: node)
@@ -110,6 +113,23 @@ extension SimulatedFederation {
                 group: group.rawValue, node: departure.node, version: departure.version)
             perform(.tellDirectory(done), for: group, at: node)
         }
+    }
+
+    /// As in `PlacementController`, a node confirms its departure with the newest directory, and the directory's word
+    /// alone destroys no key: a holder must report, with a quorum behind it, that the group can do without the node.
+    private func isDispensable(_ group: GroupID, at node: SimulatedNode) -> Bool {
+        guard let row = target.directory.group(group.rawValue), row.departure(of: node.replica.node)?.state == .released
+        else { return false }
+        if row.replicas.isEmpty, node.view(of: group)?.blocksRemoval != true { return true }
+        guard let leader = leader(of: group), let members = leader.core?.status(of: group)?.membership else {
+            return false
+        }
+        let answering = members.replicas.map { self.node(SimulatedNode.number(of: $0)) }.filter { answers($0, leader) }
+        let hasQuorum = 2 * answering.count { members.voters.contains($0.replica) } > members.voters.count
+        guard hasQuorum, answering.contains(where: { answers($0, node) }), let view = leader.view(of: group) else {
+            return false
+        }
+        return view.holder(node.replica.rawValue) == nil
     }
 
     func removeReplica(of group: GroupID, at node: SimulatedNode) {
@@ -152,6 +172,10 @@ extension SimulatedFederation {
         operations[operation] = purpose
         turn(node, [.propose(group, payload, deadline: deadline(at: node), node.answer(to: operation))])
     }
+}
+
+extension KeyView {
+    fileprivate var blocksRemoval: Bool { keyCount > 0 || image().resources.contains { $0.id.has(.blocksRemoval) } }
 }
 
 extension LeaderStep {

@@ -7,6 +7,8 @@ import Storage
 /// Operators who add, remove, promote and demote holders without a vote, and non-voters that stay away. They die for
 /// good by `nodeChanges`, and lose their disks by `wipes`, like any node.
 extension SimulatedFederation {
+    private var random: RandomStream { streams[.nonVoters] }
+
     /// Before a disaster the non-voters are chosen once, because a recovered directory may lack the latest changes.
     func beginNonVoters() {
         guard plan.hasDisaster else { return operateNonVoters() }
@@ -17,7 +19,7 @@ extension SimulatedFederation {
 
     private func operateNonVoters() {
         guard phase == .trouble else { return }
-        schedule(at: now + milliseconds(100..<1200)) { self.operateNonVoters() }
+        schedule(at: now + random.milliseconds(100..<1200)) { self.operateNonVoters() }
         guard now >= quietUntil, target.directory.cluster?.featureLevel ?? 0 >= FeatureLevel.nonVoters,
             manager.wiped == nil, !nodes.contains(where: \.mustBeWiped)
         else { return }
@@ -25,7 +27,7 @@ extension SimulatedFederation {
         let place = random.draw(below: 4) > 0 ? 1 : 1 + random.draw(below: plan.placements.count)
         let work = manager.work[place]
         guard !work.desired.isEmpty else { return }
-        guard let chosen = choose(1, of: work.nonVoters).first else { return addNonVoters(to: place) }
+        guard let chosen = random.choose(1, of: work.nonVoters).first else { return addNonVoters(to: place) }
         switch random.draw(below: 8) {
         case 0, 1: addNonVoters(to: place)
         case 2:
@@ -38,14 +40,14 @@ extension SimulatedFederation {
             record(.management, node(chosen), about: work.group, "should take the vote of n\(work.desired[seat])")
         default:
             record(.fault, node(chosen), "a non-voter stays away")
-            crash(node(chosen), drawCrashMode(), isSeen: false, restartAfter: milliseconds(1000..<6000))
+            crash(node(chosen), drawCrashMode(), isSeen: false, restartAfter: random.milliseconds(1000..<6000))
         }
     }
 
     private func addNonVoters(to place: Int) {
         let work = manager.work[place]
         let free = candidates(for: work.group, among: staying).filter { !work.chosenNonVoters.contains($0) }
-        let added = choose(1 + random.draw(below: 3), of: free)
+        let added = random.choose(1 + random.draw(below: 3), of: free)
         guard !added.isEmpty else { return }
         manager.work[place].chosenNonVoters += added
         record(.management, nil, about: work.group, "should have the non-voters \(manager.work[place].nonVoters)")

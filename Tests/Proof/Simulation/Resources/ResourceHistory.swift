@@ -34,11 +34,6 @@ struct ResourceHistory {
         guard !isKnown, !shipped.has(.attachedToKey) else { return }
         found.append(ResourceKind(1000 + shipped.number.rawValue, "like-\(shipped.name)", level: 5, shipped.traits))
     }
-    /// Without the traits that only leases have, because one more kind would change the course of every seed.
-    static let kindsOfTraitsWithoutLeases: [ResourceKind] = kindsOfShippedTraits.filter { kind in
-        let ofLeases: [ResourceKindNumber] = [.database, .pendingLease, .activeLease, .endedLease, .leaseRenewal]
-        return !ofLeases.contains(ResourceKindNumber(kind.number.rawValue - 1000))
-    }
     static let catalog = ResourceCatalog(ResourceKind.shipped + kinds + kindsOfShippedTraits)
     /// The shipped kinds `description`, `key-policy` and `object-id`.
     static let attachedKinds = [ResourceKindNumber(2), ResourceKindNumber(3), ResourceKindNumber(37)]

@@ -5,6 +5,8 @@ import Raft
 
 /// Descriptions, key policies and certificates, creations that come again, I46 and I62.
 extension SimulatedFederation {
+    private var random: RandomStream { streams[.resources] }
+
     // MARK: Asking
 
     func drawAttachments() -> [KeyAttachment] {

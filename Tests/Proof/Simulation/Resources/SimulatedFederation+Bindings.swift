@@ -4,6 +4,8 @@ import Raft
 
 /// Operators who bind, replace and unbind a few KMIP callers by what any node shows them, and I61.
 extension SimulatedFederation {
+    private var random: RandomStream { streams[.resources] }
+
     /// The entry that the service would propose; nil where it would refuse the call.
     func nextBindingChange(in view: KeyView) -> KeyCommand.Body? {
         let id = ResourceID(kind: .kmipBinding, tenant: nil, name: "client\(random.draw(below: 2))")

@@ -7,14 +7,17 @@ import Raft
 /// I56: no floor and no destruction reaches a version that a record needs at that point of the log, unless the command
 /// names that cluster. I57: a record holds back nothing but what it needs, and no leader asks for a held destruction.
 extension SimulatedFederation {
+    private var random: RandomStream { streams[.clusterRecords] }
+
     private static let clusters = ["blue", "green"]
 
     // MARK: Asking
 
     func operateClusterRecords() {
         guard phase == .trouble, let group = plan.placements.first?.group else { return }
-        schedule(at: now + milliseconds(30..<300)) { self.operateClusterRecords() }
-        guard checker.groups[group]?.mayLoseItsRows == false, !target.isUpgrading, let node = anyNode(in: group),
+        schedule(at: now + random.milliseconds(30..<300)) { self.operateClusterRecords() }
+        guard checker.groups[group]?.mayLoseItsRows == false, !target.isUpgrading,
+            let node = anyNode(in: group, by: random),
             let view = node.view(of: group), usesKeyDetails(in: view)
         else { return }
         let keys = view.image().keys.filter {

@@ -4,6 +4,8 @@ import Raft
 
 /// Operators who create and revoke credentials, each of which is a pair of rows, and I47.
 extension SimulatedFederation {
+    private var random: RandomStream { streams[.resources] }
+
     private static let mostCredentials = 3
 
     func nextCredentialChange(of tenant: TenantName, by wrapper: SymbolicWrapper, date: Int64) -> KeyCommand.Body? {

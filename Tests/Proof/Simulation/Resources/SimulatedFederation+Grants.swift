@@ -11,6 +11,8 @@ struct KnownGrant {
 
 /// Services that create, replace and revoke grants with labels, and I48.
 extension SimulatedFederation {
+    private var random: RandomStream { streams[.resources] }
+
     func nextGrantChange(on key: Key, in view: KeyView) -> KeyCommand.Body? {
         let id = "g\(random.draw(below: 2))"
         if random.draw(below: 4) == 0 { return .access(.revokeGrant(key.name, id: id)) }

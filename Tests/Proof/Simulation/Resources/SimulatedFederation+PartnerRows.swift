@@ -6,6 +6,8 @@ import Raft
 /// Operators who add, renew and remove a few partners by what any node shows them, and I63. The partners compete for
 /// the same trust domains and authorities.
 extension SimulatedFederation {
+    private var random: RandomStream { streams[.resources] }
+
     /// The entry that the service would propose; nil where it would refuse the call or change nothing.
     func nextPartnerChange(in view: KeyView) -> KeyCommand.Body? {
         let name = Partner.rivalPrefix + "\(random.draw(below: 3))"

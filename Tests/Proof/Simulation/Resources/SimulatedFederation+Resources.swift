@@ -5,6 +5,8 @@ import Raft
 
 /// Services that write resources in the first placement. They read at any node, so many of their writes conflict.
 extension SimulatedFederation {
+    private var random: RandomStream { streams[.resources] }
+
     /// The second tenant has no keys, so only its resources hold its tenant keys.
     private static let resourceTenants = ["acme", "delta"]
 
@@ -18,8 +20,9 @@ extension SimulatedFederation {
 
     func operateResources() {
         guard phase == .trouble, let group = plan.placements.first?.group else { return }
-        schedule(at: now + milliseconds(10..<120)) { self.operateResources() }
-        guard checker.groups[group]?.mayLoseItsRows == false, !target.isUpgrading, let node = anyNode(in: group),
+        schedule(at: now + random.milliseconds(10..<120)) { self.operateResources() }
+        guard checker.groups[group]?.mayLoseItsRows == false, !target.isUpgrading,
+            let node = anyNode(in: group, by: random),
             let wrapper = wrapper(at: node, group),
             let tenant = try? TenantName(Self.resourceTenants[random.draw(below: Self.resourceTenants.count)])
         else { return }
@@ -33,14 +36,15 @@ extension SimulatedFederation {
         } else {
             bodies = nextEntries(of: tenant, by: wrapper, date: node.clock.date(now)).map { .resources($0) }
         }
-        propose(bodies[...], to: group, at: node)
+        propose(bodies[...], to: group, at: node, by: random)
     }
 
     /// Changes credentials, and the attachments and grants of the keys that operators make and destroy.
     func operateKeyDetails() {
         guard phase == .trouble, let group = plan.placements.first?.group else { return }
-        schedule(at: now + milliseconds(20..<160)) { self.operateKeyDetails() }
-        guard checker.groups[group]?.mayLoseItsRows == false, !target.isUpgrading, let node = anyNode(in: group),
+        schedule(at: now + random.milliseconds(20..<160)) { self.operateKeyDetails() }
+        guard checker.groups[group]?.mayLoseItsRows == false, !target.isUpgrading,
+            let node = anyNode(in: group, by: random),
             let wrapper = wrapper(at: node, group), usesKeyDetails(in: wrapper.view), !wrapper.view.tenants.isEmpty
         else { return }
         let view = wrapper.view
@@ -55,21 +59,20 @@ extension SimulatedFederation {
             let tenant = view.tenants.map(\.name).sorted()[random.draw(below: view.tenants.count)]
             body = nextCredentialChange(of: tenant, by: wrapper, date: node.clock.date(now))
         }
-        if let body { propose([body], to: group, at: node) }
-        if random.draw(below: 4) == 0, let body = nextBindingChange(in: view) { propose([body], to: group, at: node) }
-        if random.draw(below: 4) == 0, let body = nextPartnerChange(in: view) { propose([body], to: group, at: node) }
-    }
-
-    private var furtherKinds: [ResourceKind] {
-        plan.faults.contains(.leases)
-            ? ResourceHistory.kindsOfShippedTraits : ResourceHistory.kindsOfTraitsWithoutLeases
+        if let body { propose([body], to: group, at: node, by: random) }
+        if random.draw(below: 4) == 0, let body = nextBindingChange(in: view) {
+            propose([body], to: group, at: node, by: random)
+        }
+        if random.draw(below: 4) == 0, let body = nextPartnerChange(in: view) {
+            propose([body], to: group, at: node, by: random)
+        }
     }
 
     /// The entries of one write: perhaps parts, and then one or two changes.
     private func nextEntries(of tenant: TenantName, by wrapper: SymbolicWrapper, date: Int64) -> [[ResourceChange]] {
         // The further kinds have one name each, so that their writes meet as often as the others.
         let isFurtherKind = random.draw(below: 3) == 0
-        let kinds = isFurtherKind ? furtherKinds : ResourceHistory.kinds
+        let kinds = isFurtherKind ? ResourceHistory.kindsOfShippedTraits : ResourceHistory.kinds
         let kind = kinds[random.draw(below: kinds.count)]
         guard !kind.has(.needsApproval) || wrapper.view.approvers.isEmpty else { return [] }
         let number = isFurtherKind ? 0 : random.draw(below: 3)
@@ -113,12 +116,14 @@ extension SimulatedFederation {
     }
 
     /// Proposes one entry as a service does.
-    func proposeWrite(_ changes: [ResourceChange], to group: GroupID, at node: SimulatedNode) {
-        propose([.resources(changes)], to: group, at: node)
+    func proposeWrite(_ changes: [ResourceChange], to group: GroupID, at node: SimulatedNode, by random: RandomStream) {
+        propose([.resources(changes)], to: group, at: node, by: random)
     }
 
     /// Proposes each command after the one before was accepted. A writer who fails in between abandons its upload.
-    private func propose(_ bodies: ArraySlice<KeyCommand.Body>, to group: GroupID, at node: SimulatedNode) {
+    private func propose(
+        _ bodies: ArraySlice<KeyCommand.Body>, to group: GroupID, at node: SimulatedNode, by random: RandomStream
+    ) {
         guard let body = bodies.first, node.condition == .running, node.place(of: group) != nil,
             checker.groups[group]?.mayLoseItsRows == false
         else { return }
@@ -133,15 +138,15 @@ extension SimulatedFederation {
         let history = checker.groups[group, on: node.replica]?.number
         if header.idempotency != nil {
             checker.groups[group]?.wraps.resources.wasAccepted[payload] = false
-            if random.draw(below: 6) == 0 { retryLater(payload, in: group, wrappedAt: node) }
+            if random.draw(below: 6) == 0 { retryLater(payload, in: group, wrappedAt: node, by: random) }
         }
         checker.groups[group]?.wraps.resources.askedAt[payload] = now
         let purpose = Purpose.maintenance { [unowned self] isAccepted in
             guard isAccepted, bodies.count > 1, random.draw(below: 6) > 0 else { return }
-            schedule(at: now + milliseconds(1..<20)) {
+            schedule(at: now + random.milliseconds(1..<20)) {
                 // Another history may have given the tenant key's number to other material.
                 guard self.checker.groups[group, on: node.replica]?.number == history else { return }
-                self.propose(bodies.dropFirst(), to: group, at: node)
+                self.propose(bodies.dropFirst(), to: group, at: node, by: random)
             }
         }
         submit(payload, to: group, at: node, for: purpose)
@@ -151,14 +156,19 @@ extension SimulatedFederation {
     ///
     /// A real node proposes only what it has wrapped itself, so the node must have the tenant keys of the first one.
     /// Otherwise a recovery could keep its shorter log, in which their numbers stand for other material.
-    func retryLater(_ payload: [UInt8], in group: GroupID, wrappedAt first: SimulatedNode) {
+    func retryLater(_ payload: [UInt8], in group: GroupID, wrappedAt first: SimulatedNode, by random: RandomStream) {
         let history = checker.groups[group, on: first.replica]?.number
+        let isOfAbandonedHistory = checker.groups.isAbandoned(group, on: first.replica)
         let tenants = first.view(of: group)?.tenants ?? []
-        schedule(at: now + milliseconds(100..<2000)) {
-            guard self.phase == .trouble, let known = self.checker.groups[group], known.number == history,
-                !known.mayLoseItsRows, let node = self.anyNode(in: group),
-                node.view(of: group)?.hasReachedKeys(of: tenants) == true
+        schedule(at: now + random.milliseconds(100..<2000)) {
+            guard self.phase == .trouble, let known = self.checker.groups[group], !known.mayLoseItsRows,
+                let node = self.anyNode(in: group, by: random), let view = node.view(of: group)
             else { return }
+            guard known.number == history else {
+                if isOfAbandonedHistory { self.events.note(.abandonedWrapNotRepeated) }
+                return
+            }
+            guard view.hasReachedKeys(of: tenants) else { return self.events.note(.retryAwaitedTenantKey) }
             self.record(.management, node, about: group, "resources again")
             self.submit(payload, to: group, at: node, for: .maintenance { _ in })
         }

@@ -5,6 +5,8 @@ import Raft
 
 /// The loop of `SecretScheduler` around the production timer, callers who begin and stop schedules, and I76 and I77.
 extension SimulatedFederation {
+    private var random: RandomStream { streams[.schedules] }
+
     /// The nanoseconds after which a caller asks again that a schedule be stopped.
     private static let stopInterval: UInt64 = 2_000_000_000
 
@@ -21,7 +23,8 @@ extension SimulatedFederation {
     }
 
     func stopSchedule(_ row: Resource, in group: GroupID, at node: SimulatedNode) {
-        proposeSecret([.resources([.delete(row.id, expectedGeneration: row.generation)])], to: group, at: node)
+        proposeSecret(
+            [.resources([.delete(row.id, expectedGeneration: row.generation)])], to: group, at: node, by: random)
     }
 
     /// Stops the first schedule again.
@@ -45,12 +48,18 @@ extension SimulatedFederation {
         // A run comes to rest only without schedules, so each one ends once it has shown that it still works.
         for row in view.scheduleRows() where holder.isLeader && hasWorkedSinceHealing(row, in: wrapper.history) {
             // A caller who asked in every pass would add entries faster than a slow group can commit them.
-            if let asked = holder.stopsAskedAt[row.id], now - asked < Self.stopInterval { continue }
+            if let asked = holder.stopsAskedAt[row.id], now - asked < Self.stopInterval {
+                if hasBacklog(holder.group) { events.note(.stopAwaitedBacklog) }
+                continue
+            }
             holder.stopsAskedAt[row.id] = now
             stopSchedule(row, in: holder.group, at: node)
         }
         // A real holder waits for the answers of its pass. During the trouble passes overlap, so that more rivals meet.
-        guard phase == .trouble || holder.openRenewals == 0 else { return }
+        guard phase == .trouble || holder.openRenewals == 0 else {
+            if hasBacklog(holder.group) { events.note(.renewalAwaitedBacklog) }
+            return
+        }
         // Holders disagree about the leader at times, and then several take themselves for the first.
         let ownTurn = random.draw(below: 3) == 0 ? 0 : turn
         let uptime = node.clock.uptime(now)
@@ -62,13 +71,13 @@ extension SimulatedFederation {
 
     /// The command has no condition on the secret's generation, so the schedule alone keeps a second version out.
     private func renew(_ due: ScheduleTimer.Due, at holder: SimulatedHolder, by wrapper: SymbolicWrapper) {
-        guard var update = newVersion(of: due.tenant, by: wrapper, mayUpload: false)?.update,
+        guard var update = newVersion(of: due.tenant, by: wrapper, mayUpload: false, drawing: random)?.update,
             let id = update.version?.id
         else { return }
         update.schedule = .renew(after: due.schedule.lastVersionID)
         wrapper.history.resources.secrets.drawnAt[id] = now
         let command = SecretCommand(.update(update), at: due.path, in: "secret", of: due.tenant, if: [])
-        schedule(at: now + milliseconds(1..<120)) { [self] in
+        schedule(at: now + random.milliseconds(1..<120)) { [self] in
             let node = holder.node
             guard holder.exists, node.condition == .running, checker.groups[holder.group]?.mayLoseItsRows == false
             else { return }

@@ -5,10 +5,13 @@ import Raft
 
 /// Callers who write, delete and destroy a few secrets at any node, and I53.
 extension SimulatedFederation {
+    private var random: RandomStream { streams[.resources] }
+
     func operateSecrets() {
         guard phase == .trouble, let group = plan.placements.first?.group else { return }
-        schedule(at: now + milliseconds(30..<200)) { self.operateSecrets() }
-        guard checker.groups[group]?.mayLoseItsRows == false, !target.isUpgrading, let node = anyNode(in: group),
+        schedule(at: now + random.milliseconds(30..<200)) { self.operateSecrets() }
+        guard checker.groups[group]?.mayLoseItsRows == false, !target.isUpgrading,
+            let node = anyNode(in: group, by: random),
             let wrapper = wrapper(at: node, group), usesKeyDetails(in: wrapper.view), !wrapper.view.tenants.isEmpty
         else { return }
         let tenants = wrapper.view.tenants.map(\.name)
@@ -30,11 +33,12 @@ extension SimulatedFederation {
         }
         guard let change else { return }
         let command = SecretCommand(change, at: path, in: "secret", of: tenant, if: [])
-        proposeSecret((parts.map { .resources([.putPart($0)]) } + [.secret(command)])[...], to: group, at: node)
+        proposeSecret(
+            (parts.map { .resources([.putPart($0)]) } + [.secret(command)])[...], to: group, at: node, by: random)
     }
 
     /// An update that only adds a version. An uploaded value comes with its parts.
-    func newVersion(of tenant: TenantName, by wrapper: SymbolicWrapper, mayUpload: Bool)
+    func newVersion(of tenant: TenantName, by wrapper: SymbolicWrapper, mayUpload: Bool, drawing random: RandomStream)
         -> (update: SecretCommand.Update, parts: [ResourcePart])?
     {
         guard let dataKey = wrapper.makeVersion(of: tenant), let tenantKey = wrapper.view.tenant(tenant)?.current else {
@@ -56,7 +60,7 @@ extension SimulatedFederation {
     private func nextUpdate(
         after present: Secret?, of tenant: TenantName, by wrapper: SymbolicWrapper, parts: inout [ResourcePart]
     ) -> SecretCommand.Update? {
-        guard let made = newVersion(of: tenant, by: wrapper, mayUpload: true) else { return nil }
+        guard let made = newVersion(of: tenant, by: wrapper, mayUpload: true, drawing: random) else { return nil }
         var update = made.update
         parts = made.parts
         switch random.draw(below: 8) {
@@ -74,7 +78,9 @@ extension SimulatedFederation {
     }
 
     /// A write goes on after its upload even if a recovery has come in between: the state machine must notice that.
-    func proposeSecret(_ bodies: ArraySlice<KeyCommand.Body>, to group: GroupID, at node: SimulatedNode) {
+    func proposeSecret(
+        _ bodies: ArraySlice<KeyCommand.Body>, to group: GroupID, at node: SimulatedNode, by random: RandomStream
+    ) {
         guard let body = bodies.first, node.condition == .running, node.place(of: group) != nil,
             checker.groups[group]?.mayLoseItsRows == false
         else { return }
@@ -84,12 +90,12 @@ extension SimulatedFederation {
             header.idempotency = Idempotency(key: [UInt8](bigEndian: random.next()), requestDigest: [1])
         }
         let payload = KeyCommandCodec.encode(KeyCommand(body, header: header))
-        if bodies.count == 1, random.draw(below: 6) == 0 { retryLater(payload, in: group, wrappedAt: node) }
+        if bodies.count == 1, random.draw(below: 6) == 0 { retryLater(payload, in: group, wrappedAt: node, by: random) }
         let purpose = Purpose.maintenance { [unowned self] isAccepted in
             guard isAccepted, bodies.count > 1 else { return }
-            schedule(at: now + milliseconds(1..<400)) {
+            schedule(at: now + random.milliseconds(1..<400)) {
                 guard self.phase == .trouble else { return }
-                self.proposeSecret(bodies.dropFirst(), to: group, at: node)
+                self.proposeSecret(bodies.dropFirst(), to: group, at: node, by: random)
             }
         }
         submit(payload, to: group, at: node, for: purpose)
@@ -180,6 +186,7 @@ extension SimulatedFederation {
         for case .destroySecret(let id, let secretID, let numbers, let period) in changes {
             guard period != Self.periodBeforeAllWrites else {
                 let isSpared = secrets[id] != nil || disaster.secretsToRemove.contains(secretID)
+                if isSpared, secrets[id] == nil { events.note(.sparedSecretRemovedByRival) }
                 checker.require(isSpared, "I38", "a redo has removed a secret that was written afterwards")
                 continue
             }

@@ -50,6 +50,7 @@ package struct CheckVerdict: Hashable, Codable, Sendable {
         case passed
         case failed
         case died
+        /// It was ended for taking too long, and had found nothing until then.
         case hung
         /// It could not say: what was to be tried did not happen. Of chaos only.
         case undecided
@@ -70,7 +71,8 @@ package struct CheckVerdict: Hashable, Codable, Sendable {
         self.seconds = seconds
     }
 
-    package var isCatch: Bool { end != .passed && end != .undecided }
+    /// Whether a check has said that something is wrong. A slow run says nothing, and a busy machine makes one too.
+    package var isCatch: Bool { end == .failed || end == .died }
 
     package var cell: String {
         switch end {
@@ -98,30 +100,50 @@ package struct SeededBugMatrix: Codable, Sendable {
         }
 
         package var isCaught: Bool { verdicts.contains(where: \.isCatch) }
+        /// Whether no check caught the bug, and it made a layer slow.
+        package var isOnlySlow: Bool { !isCaught && verdicts.contains { $0.end == .hung } }
+        package var isMissed: Bool { !isCaught && !isOnlySlow }
+    }
+
+    /// The numbers of the bugs, by what became of them.
+    package struct Summary: Codable, Hashable, Sendable {
+        package var caught: [Int]
+        package var slow: [Int]
+        package var missed: [Int]
     }
 
     package var rows: [Row] = []
 
     package init() {}
 
-    package var isComplete: Bool { rows.allSatisfy(\.isCaught) }
+    package var isComplete: Bool { !rows.contains(where: \.isMissed) }
+
+    package var summary: Summary {
+        Summary(
+            caught: rows.filter(\.isCaught).map(\.number), slow: rows.filter(\.isOnlySlow).map(\.number),
+            missed: rows.filter(\.isMissed).map(\.number))
+    }
 
     /// A table of the layers that were asked: the first seed, cycle or trial that failed, or how many files, tests or
-    /// scenarios did; `-` is nothing noticed, `?` undecided, an empty cell not asked.
+    /// scenarios did; `-` is nothing noticed, `?` undecided, an empty cell not asked. The bugs that only
+    /// made a layer slow stand in a part of their own.
     package var lines: [String] {
         let asked = Set(rows.flatMap(\.verdicts).map(\.layer))
         let layers = CheckLayer.allCases.filter(asked.contains)
         var table = [["no.", "bug"] + layers.map(\.rawValue)]
-        for row in rows {
+        let slow = rows.filter(\.isOnlySlow)
+        for row in rows.filter({ !$0.isOnlySlow }) + slow {
             let cells = layers.map { layer in row.verdicts.first { $0.layer == layer }?.cell ?? "" }
             table.append(["\(row.number)", row.title] + cells)
         }
         let widths = table[0].indices.map { column in table.map { $0[column].count }.max() ?? 0 }
         var lines = table.map { cells in zip(cells, widths).map { $0.padded(to: $1 + 2) }.joined().trimmedAtEnd }
-        let missed = rows.filter { !$0.isCaught }
+        if !slow.isEmpty { lines.insert(contentsOf: ["", "only slow:"], at: lines.count - slow.count) }
         lines.append("")
-        lines.append("\(rows.count - missed.count) of \(rows.count) bugs caught")
-        for row in missed { lines.append("caught by nothing: \(row.number) \(row.title)") }
+        lines.append("\(rows.count(where: \.isCaught)) of \(rows.count) bugs caught")
+        if !slow.isEmpty { lines.append("\(slow.count) of \(rows.count) bugs only made a run slow") }
+        for row in slow { lines.append("only slow: \(row.number) \(row.title)") }
+        for row in rows where row.isMissed { lines.append("caught by nothing: \(row.number) \(row.title)") }
         for row in rows {
             for verdict in row.verdicts where verdict.end == .undecided {
                 lines.append("\(row.number): \(verdict.layer.rawValue) could not say: \(verdict.reason ?? "no reason")")
@@ -140,6 +162,13 @@ extension CheckVerdict {
         }
         let lines = output.split(separator: "\n")
         let found = succeeded ? nil : Self.firstComplaint(in: lines, of: layer)
+        if isHung {
+            // One test may have failed before another one hung.
+            self.init(
+                layer: layer, end: found == nil ? .hung : .failed, count: found?.count, reason: found?.reason,
+                seconds: seconds)
+            return
+        }
         var count = found?.count
         if count == nil, !succeeded, layer == .simulation {
             // The seed that trapped follows those that were told of.
@@ -147,8 +176,8 @@ extension CheckVerdict {
         }
         let trap = lines.first { $0.contains("Fatal error") || $0.contains("Assertion") }
         self.init(
-            layer: layer, end: isHung ? .hung : isTrap ? .died : succeeded ? .passed : .failed,
-            count: isHung ? nil : count, reason: isTrap ? trap.map(String.init) : found?.reason, seconds: seconds)
+            layer: layer, end: isTrap ? .died : succeeded ? .passed : .failed, count: count,
+            reason: isTrap ? trap.map(String.init) : found?.reason, seconds: seconds)
     }
 
     private static func firstComplaint(in lines: [Substring], of layer: CheckLayer) -> (count: Int, reason: String)? {

@@ -162,9 +162,9 @@ struct ShrinkSearch {
 /// Makes the plan of a failing run small: leaves out faults, placements, clients and nodes and shortens the trouble for
 /// as long as the same invariant fails.
 ///
-/// All draws of a run come from one seed, so a run with one fault less takes another course altogether, and often
-/// passes by chance. A smaller plan is therefore run several times, with other draws. What is found is a small plan
-/// that fails, not always the cause of the first failure.
+/// A run with one fault less takes another course from where that fault first struck, and often passes by chance. A
+/// smaller plan is therefore run several times, with other draws. What is found is a small plan that fails, not always
+/// the cause of the first failure.
 package struct PlanShrinker {
     /// What can be left out of a plan. Of clients and nodes only the number matters.
     private enum Part: Hashable {

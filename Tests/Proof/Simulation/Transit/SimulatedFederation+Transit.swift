@@ -4,12 +4,14 @@ import Raft
 
 /// Clients of the transit engine. They use one name for each tenant, so that it passes from key to key.
 extension SimulatedFederation {
+    private var random: RandomStream { streams[.transit] }
+
     /// The third part of that name.
     static let transitName = "t"
 
     /// Perhaps makes one request, in addition to those about other keys.
     func operateTransit(in group: GroupID) {
-        guard !target.isUpgrading, random.draw(below: 2) == 0, let node = anyNode(in: group),
+        guard !target.isUpgrading, random.draw(below: 2) == 0, let node = anyNode(in: group, by: random),
             let wrapper = wrapper(at: node, group), wrapper.view.featureLevel >= FeatureLevel.transitKeys,
             let tenant = try? TenantName(random.draw(below: 3) == 0 ? "beta" : "acme"),
             let body = nextTransitRequest(of: tenant, in: group, by: wrapper)
@@ -95,9 +97,9 @@ extension SimulatedFederation {
 
     /// A caller who is authorized for the key now, and whose command comes when the name may have passed on.
     private func tagLater(_ key: Key, in group: GroupID) {
-        schedule(at: now + milliseconds(200..<6000)) {
+        schedule(at: now + random.milliseconds(200..<6000)) {
             guard self.phase == .trouble, self.checker.groups[group]?.mayLoseItsRows == false,
-                let node = self.anyNode(in: group),
+                let node = self.anyNode(in: group, by: self.random),
                 node.view(of: group)?.featureLevel ?? 0 >= FeatureLevel.transitKeys
             else { return }
             let body = KeyCommand.Body.setTags(key.name, [KeyTag(key: "owner", value: "\(key.id)")])

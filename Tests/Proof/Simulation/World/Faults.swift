@@ -114,6 +114,17 @@ package struct Faults: OptionSet, Hashable, Sendable {
     /// One caller writes more than a placement has idempotency records for.
     package static let floods = Faults(rawValue: 1 << 62)
     package static let largeGroups: Faults = [.backgroundWork, .floods]
+    /// The faults of the network, the machines and the members. Each seed switches a share of them on.
+    static let basic: Faults = [
+        .loss, .duplication, .reordering, .longDelays, .oneWayCuts, .partitions, .clogging, .pauses, .crashes,
+        .writeCrashes, .powerLoss, .diskFull, .clockRates, .wipes, .moves, .transfers, .drains, .intrusions, .shortLogs,
+        .diskStalls, .bitRot, .forgetfulDisks, .mixedPrograms,
+    ]
+    /// The faults that strike in turns. The others last for the whole run, or keep times of their own.
+    package static let striking: Faults = [
+        .oneWayCuts, .partitions, .clogging, .pauses, .crashes, .writeCrashes, .diskFull, .wipes, .moves, .transfers,
+        .drains, .intrusions, .diskStalls, .bitRot, .forgetfulDisks, .mixedPrograms, .clockJumps,
+    ]
     /// What partners switch off: other writers of resources.
     static let notWithPartners: Faults = [.resources, .clusterRecords, .objects, .leases, .schedules]
     package static let disasters: Faults = [.recoveries, .restores, .returningDisks, .rivalOperators]
@@ -128,6 +139,7 @@ package struct Faults: OptionSet, Hashable, Sendable {
         .certificateChanges,
     ]
 
+    /// A fault's streams are derived from its name, so another name gives every seed another meaning.
     package static let names: [(fault: Faults, name: String)] = [
         (.loss, "loss"), (.duplication, "duplication"), (.reordering, "reordering"), (.longDelays, "long-delays"),
         (.oneWayCuts, "one-way-cuts"), (.partitions, "partitions"), (.clogging, "clogging"), (.pauses, "pauses"),
@@ -149,7 +161,15 @@ package struct Faults: OptionSet, Hashable, Sendable {
         (.missedRecoveries, "missed-recoveries"), (.missedMoves, "missed-moves"),
     ]
 
-    var elements: [Faults] { Self.names.map(\.fault).filter(contains) }
+    /// The name of a single fault.
+    var name: String {
+        guard let known = Self.names.first(where: { $0.fault == self }) else {
+            preconditionFailure("\(text) is no single fault of Faults.names")
+        }
+        return known.name
+    }
+
+    package var elements: [Faults] { Self.names.map(\.fault).filter(contains) }
     package var list: [String] { Self.names.filter { contains($0.fault) }.map(\.name) }
 }
 

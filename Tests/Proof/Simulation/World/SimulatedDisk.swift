@@ -8,7 +8,8 @@ final class SimulatedDisk: NodeStore {
     /// Told of what reached the disk, whether or not anybody hears of it any more.
     var didAppend: ([GroupAppend]) -> Void = { _ in }
     var didApply: ([GroupApply]) -> Void = { _ in }
-    var didDiscard: () -> Void = {}
+    /// Told of the rare events that only the disk sees.
+    var note: (RareEvent) -> Void = { _ in }
     /// Writes until the machine dies; nil while it lives on.
     var writesLeft: Int?
     /// Whether the write at which it dies is on disk.
@@ -26,6 +27,8 @@ final class SimulatedDisk: NodeStore {
     var slowness: UInt64?
     /// How long the last turn's write took, until the world asks.
     private var stalled: UInt64?
+    /// The groups whose members have changed since the last append, which would have synced that change anyway.
+    private(set) var changedSinceAppend: [GroupID] = []
     /// Groups that were ever removed from it.
     private(set) var removed: Set<GroupID> = []
 
@@ -43,8 +46,8 @@ final class SimulatedDisk: NodeStore {
 
     func die() { isDead = true }
 
-    func restarted(after mode: CrashMode, random: inout Randomness) throws(StorageError) -> SimulatedDisk {
-        let disk = SimulatedDisk(try backing.afterCrash(mode, random: &random))
+    func restarted(after mode: CrashMode, random: RandomStream) throws(StorageError) -> SimulatedDisk {
+        let disk = SimulatedDisk(try backing.afterCrash(mode, random: random))
         disk.isDamaged = isDamaged
         disk.level = level
         disk.removed = removed
@@ -149,6 +152,7 @@ final class SimulatedDisk: NodeStore {
         lastWrite = (appends.contains { $0.snapshot != nil }, appends.contains { !$0.entries.isEmpty })
         try write { () throws(StorageError) in
             try store.append(appends)
+            changedSinceAppend = []
             didAppend(appends)
         }
         stalled = stall ?? slowness
@@ -159,6 +163,7 @@ final class SimulatedDisk: NodeStore {
         lastWrite = (false, false)
         try write { () throws(StorageError) in
             try store.apply(applies)
+            for apply in applies where apply.membership != nil { changedSinceAppend.append(apply.group) }
             didApply(applies)
         }
     }
@@ -170,10 +175,12 @@ final class SimulatedDisk: NodeStore {
     }
 
     func table(of group: GroupID) throws(StorageError) -> any TableReader {
+        if isDead { note(.rowsAskedOfDeadStore) }
         try read()
         return try store.table(of: group)
     }
     func digest(of group: GroupID) throws(StorageError) -> [UInt8] {
+        if isDead { note(.digestAskedOfDeadStore) }
         try read()
         return try store.digest(of: group)
     }
@@ -184,12 +191,13 @@ final class SimulatedDisk: NodeStore {
     func stage(_ descriptor: SnapshotDescriptor, for group: GroupID) throws(StorageError) -> any SnapshotStaging {
         guard !isDead else { throw .failed("the process is dead") }
         let staging = try backing.waiting { () throws(StorageError) in try store.stage(descriptor, for: group) }
+        if staging.next > descriptor.lastChunk { note(.wholeSnapshotResumed) }
         return SimulatedStaging(staging, on: backing)
     }
     func staged(for group: GroupID) throws(StorageError) -> SnapshotDescriptor? { try store.staged(for: group) }
     func discardStaged(_ group: GroupID) throws(StorageError) {
         try store.discardStaged(group)
-        didDiscard()
+        note(.transferDiscarded)
     }
     func refreshMark() throws(StorageError) { try write { () throws(StorageError) in try store.refreshMark() } }
     func close() {}

@@ -36,6 +36,8 @@ struct SimulatedClient {
 }
 
 extension SimulatedFederation {
+    private var random: RandomStream { streams[.clients] }
+
     private static let attempts = 5
     /// One call's time at one node, by that node's clock, and by the caller's a little more.
     private static let patienceOfCall: UInt64 = 2_000_000_000
@@ -49,7 +51,7 @@ extension SimulatedFederation {
         guard clients[place].pending == nil else { return }
         let pause = UInt64(20 + random.draw(below: 200)) * 1_000_000
         let group = plan.placements[random.draw(below: plan.placements.count)].group
-        guard areClientsCalling, let node = anyNode(in: group), let name = keyName(in: group) else {
+        guard areClientsCalling, let node = anyNode(in: group, by: random), let name = keyName(in: group) else {
             return schedule(at: now + pause) { self.act(place) }
         }
         if random.draw(below: 6) == 0 {
@@ -78,7 +80,7 @@ extension SimulatedFederation {
         return try? KeyName(parsing: "\(placement.name)/acme/k\(random.draw(below: 4))")
     }
 
-    func anyNode(in group: GroupID) -> SimulatedNode? {
+    func anyNode(in group: GroupID, by random: RandomStream) -> SimulatedNode? {
         let hosts = nodes.filter { $0.condition == .running && !$0.isTurnedAway && $0.place(of: group) != nil }
         return hosts.isEmpty ? nil : hosts[random.draw(below: hosts.count)]
     }
@@ -103,7 +105,7 @@ extension SimulatedFederation {
         }
         var header = CommandHeader(
             proposedAt: Int64(node.clock.local(now) / 1_000_000), principal: "spiffe://simulation/workload/c\(place)",
-            idempotency: Idempotency(key: bytes(16), requestDigest: bytes(8)))
+            idempotency: Idempotency(key: random.bytes(16), requestDigest: random.bytes(8)))
         header.auditRecord = auditRecord(at: node, group)
         return KeyCommand(body, header: header)
     }
@@ -120,11 +122,9 @@ extension SimulatedFederation {
         }
     }
 
-    private func bytes(_ count: Int) -> [UInt8] { (0..<count).map { _ in UInt8(truncatingIfNeeded: random.next()) } }
-
     private func attempt(_ place: Int) {
         guard var pending = clients[place].pending else { return }
-        guard let node = anyNode(in: pending.group), couldHaveProposed(pending, at: node) else {
+        guard let node = anyNode(in: pending.group, by: random), couldHaveProposed(pending, at: node) else {
             return schedule(at: now + 200_000_000) { [operation = pending.operation] in self.timeOut(place, operation) }
         }
         let operation = newOperation()

@@ -76,8 +76,8 @@ extension SimulatedFederation {
     // MARK: Lost acknowledgements
 
     /// From here on the disk lies about syncs: what it shows after the next power cut is what it has now.
-    func watchForgetful(_ node: SimulatedNode) {
-        guard node.condition == .running, node.forgetful == nil, !plan.faults.contains(.longDelays) else { return }
+    func watchForgetful(_ node: SimulatedNode, by random: RandomStream) {
+        guard node.condition == .running, node.forgetful == nil else { return }
         node.forgetful = node.disk.backing.copyNow()
         schedule(at: now + UInt64(100 + random.draw(below: 2000)) * 1_000_000) { self.forget(node) }
     }
@@ -162,7 +162,7 @@ extension SimulatedFederation {
     // MARK: Programs
 
     /// Somebody raises the feature level of a placement before every node has the newer program.
-    func raiseLevel() {
+    func raiseLevel(by random: RandomStream) {
         let place = 1 + random.draw(below: plan.placements.count)
         guard manager.work[place].operation == 0, !target.isUpgrading else { return }
         propose(
@@ -174,7 +174,7 @@ extension SimulatedFederation {
     func replaceProgram(of node: SimulatedNode) {
         guard node.featureLevel < plan.newestFeatureLevel else { return }
         events.note(.haltedByOlderProgram)
-        schedule(at: now + UInt64(200 + random.draw(below: 3000)) * 1_000_000) { self.install(node) }
+        schedule(at: now + streams[.mixedPrograms].milliseconds(200..<3200)) { self.install(node) }
     }
 
     func install(_ node: SimulatedNode) {

@@ -12,6 +12,7 @@ extension SimulatedFederation {
         if plan.hasNonVoters { noteWantedRoles() }
         if plan.isReconfigured, phase != .setup { runControllers() }
         if phase != .setup { runMaintenance() }
+        storeLineages()
         if phase != .setup, plan.hasDisaster { manageDisaster() }
         if plan.faults.contains(.auditRecords) { runAuditors() }
         attestWipes()
@@ -40,7 +41,9 @@ extension SimulatedFederation {
     }
 
     /// Where replicas move, a second operator now and then does not wait for what the first one asked for.
-    private var isImpatient: Bool { phase == .trouble && plan.faults.contains(.moves) && random.draw(below: 4) == 0 }
+    private var isImpatient: Bool {
+        phase == .trouble && plan.faults.contains(.moves) && streams[.moves].draw(below: 4) == 0
+    }
 
     /// The directory knows its nodes first; then the trouble may begin.
     private func finishSetup() {
@@ -56,7 +59,7 @@ extension SimulatedFederation {
         phase = .trouble
         troubleEnds = now + plan.trouble
         record(.management, nil, "the federation stands")
-        schedule(at: now + 100_000_000) { self.injectFaults() }
+        schedule(at: now + 100_000_000) { self.injectFaults(turn: 0) }
         if plan.isReconfigured { beginReconfigurations() }
         if plan.faults.contains(.turnover) { operateKeys() }
         if plan.faults.contains(.approvals) { operateApprovals() }
@@ -81,8 +84,10 @@ extension SimulatedFederation {
     var trusted: [SimulatedNode] { nodes.filter { $0.condition == .running && !$0.isGivenUp } }
 
     func leader(of group: GroupID) -> SimulatedNode? {
+        var leading = trusted.filter { $0.published(of: group)?.isLeader == true }
         // A kept replica still shows the role in which it stopped.
-        let leading = trusted.filter { $0.published(of: group)?.isLeader == true && !$0.keepsReplica(of: group) }
+        if leading.contains(where: { $0.keepsReplica(of: group) }) { events.note(.keptReplicaShowedLead) }
+        leading.removeAll { $0.keepsReplica(of: group) }
         return leading.max { a, b in (a.published(of: group)?.term ?? .zero) < (b.published(of: group)?.term ?? .zero) }
     }
 
@@ -168,7 +173,7 @@ extension SimulatedFederation {
     }
 
     /// Who moves two replicas waits a while for the second one, and changes both at once.
-    private var waitsNoLonger: Bool { phase == .healing || random.draw(below: 8) == 0 }
+    private var waitsNoLonger: Bool { phase == .healing || streams[.operators].draw(below: 8) == 0 }
 
     private func shouldVote(_ replica: ReplicaID, _ group: GroupID) -> Bool {
         group != SimulationPlan.directory
@@ -190,6 +195,7 @@ extension SimulatedFederation {
             guard node.condition == .running, node.replica == member, node.place(of: group) == nil,
                 manager.wiped.map({ $0.number != node.number || $0.incarnation < node.incarnation }) ?? true
             else { continue }
+            events.note(.replicaMadeAgain)
             create(group, Membership(), on: node)
         }
     }
@@ -203,8 +209,12 @@ extension SimulatedFederation {
     private func bring(_ newcomer: ReplicaID, into place: Int, at leader: SimulatedNode) {
         let group = manager.work[place].group
         let node = node(SimulatedNode.number(of: newcomer))
+        guard node.condition == .running, node.replica == newcomer else { return }
         // Whose disk is to be replaced comes in afterwards: as the only voter it could not do without it any more.
-        guard node.condition == .running, node.replica == newcomer, !node.mustBeWiped else { return }
+        guard !node.mustBeWiped else {
+            if manager.desired(group) == [node.number] { events.note(.onlyReplicaAwaitedNewDisk) }
+            return
+        }
         if group != SimulationPlan.directory {
             guard let view = leader.view(of: group) else { return }
             guard view.holder(newcomer.rawValue) != nil else {
@@ -226,6 +236,7 @@ extension SimulatedFederation {
         if let view = leader.view(of: work.group),
             let gone = view.holders.first(where: { !members.replicas.contains(ReplicaID($0.replica)) })
         {
+            noteFormerHolders(in: view, beside: members)
             let command = KeyCommand(.removeHolder(replica: gone.replica), header: SimulatedManager.header())
             return propose(KeyCommandCodec.encode(command), to: place)
         }
@@ -255,7 +266,10 @@ extension SimulatedFederation {
         guard nodes.allSatisfy({ !$0.mustBeWiped || $0 === node }) else { return false }
         if plan.isReconfigured, !node.mustBeWiped {
             // A node that has missed a move may have only this one to learn the new address from.
-            guard pendingChange == nil, othersKnowEachOther(without: node) else { return false }
+            guard pendingChange == nil else { return false }
+            let unknown = unknownAddresses(without: node)
+            if unknown.contains(where: \.isOfMovedHost) { events.note(.lossAwaitedAddresses) }
+            guard unknown.isEmpty else { return false }
         }
         guard nodes.contains(where: { $0 === node }) else { return false }
         return manager.work.filter { !$0.desired.isEmpty }.allSatisfy { work in
@@ -267,7 +281,10 @@ extension SimulatedFederation {
                 let voter = self.node(SimulatedNode.number(of: voter))
                 return voter.published(of: work.group).map { $0.applied >= known.membership.index } ?? false
             }
-            guard areUpToDate else { return false }
+            guard areUpToDate else {
+                if known.wasRemovedLast(node.replica) { events.note(.lossAwaitedRemoval) }
+                return false
+            }
             guard members.contains(node.replica) else { return true }
             return !members.isJoint
                 && members.learners.allSatisfy {
@@ -330,6 +347,7 @@ extension SimulatedFederation {
         for peer in nodes where peer !== node && peer.condition == .running && !node.isTurnedAway {
             let isCut = network.isCut(peer.number, node.number) || network.isCut(node.number, peer.number)
             if !isCut, accepts(node, present(peer)) { _ = accepts(peer, present(node)) }
+            if node.isTurnedAway { events.note(.emptyDiskTurnedAwayByMeeting) }
         }
     }
 

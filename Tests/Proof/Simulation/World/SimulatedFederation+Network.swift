@@ -4,80 +4,6 @@ import Raft
 import Storage
 import Wire
 
-/// Which messages arrive, and when. It decides; the world delivers.
-struct SimulatedNetwork {
-    /// By sender and receiver, node numbers from 1: how many cuts lie on the way.
-    private var cuts: [Int]
-    /// By sender: until when its messages are held back.
-    private var cloggedUntil: [UInt64]
-    /// By sender and receiver: when the last message arrives, so that a link without reordering keeps the order.
-    private var lastArrival: [UInt64]
-    /// By sender and receiver: whether the sender does not know where the other listens.
-    private var unknown: [Bool]
-    /// By sender and receiver: whether a disaster has parted them. The end of the trouble does not mend that.
-    private var severed: [Bool]
-    private let size: Int
-
-    init(nodes: Int) {
-        size = nodes + 1
-        cuts = Array(repeating: 0, count: size * size)
-        unknown = Array(repeating: false, count: size * size)
-        severed = unknown
-        lastArrival = Array(repeating: 0, count: size * size)
-        cloggedUntil = Array(repeating: 0, count: size)
-    }
-
-    func isCut(_ from: Int, _ to: Int) -> Bool {
-        let way = from * size + to
-        return cuts[way] > 0 || unknown[way] || severed[way]
-    }
-
-    mutating func setSevered(_ one: Int, _ other: Int, _ isSevered: Bool) {
-        severed[one * size + other] = isSevered
-        severed[other * size + one] = isSevered
-    }
-
-    mutating func setUnknown(_ from: Int, _ to: Int, _ isUnknown: Bool) { unknown[from * size + to] = isUnknown }
-
-    /// Whether every message takes its ordinary time.
-    func isOpen(_ now: UInt64) -> Bool {
-        !unknown.contains(true) && !cuts.contains { $0 > 0 } && !cloggedUntil.contains { $0 > now }
-    }
-
-    mutating func cut(_ from: Int, _ to: Int) { cuts[from * size + to] += 1 }
-    mutating func mend(_ from: Int, _ to: Int) { cuts[from * size + to] = max(0, cuts[from * size + to] - 1) }
-    mutating func clog(_ node: Int, until time: UInt64) { cloggedUntil[node] = max(cloggedUntil[node], time) }
-
-    mutating func heal() {
-        for place in cuts.indices { cuts[place] = 0 }
-        for place in cloggedUntil.indices { cloggedUntil[place] = 0 }
-    }
-
-    /// When copies of a message that leaves now arrive; none if it is lost.
-    mutating func arrivals(
-        _ from: Int, _ to: Int, now: UInt64, distance: UInt64, faults: Faults, random: inout Randomness
-    ) -> [UInt64] {
-        guard !isCut(from, to) else { return [] }
-        if faults.contains(.loss), random.draw(below: 20) == 0 { return [] }
-        var copies = 1
-        if faults.contains(.duplication), random.draw(below: 25) == 0 { copies = 2 }
-        var times: [UInt64] = []
-        for _ in 0..<copies {
-            var delay = distance / 2 + UInt64(random.draw(below: Int(distance) + 1))
-            if faults.contains(.longDelays), random.draw(below: 60) == 0 {
-                delay += UInt64(random.draw(below: 10_000)) * 1_000_000
-            }
-            var time = max(now, cloggedUntil[from]) + delay
-            if !faults.contains(.reordering), !faults.contains(.longDelays) {
-                time = max(time, lastArrival[from * size + to])
-                lastArrival[from * size + to] = time
-            }
-            times.append(time)
-        }
-        return times
-    }
-}
-
 struct Packet {
     enum Content {
         case frames([PeerFrame])
@@ -135,7 +61,7 @@ extension SimulatedFederation {
         }
         let arrivals = network.arrivals(
             node.number, number, now: now, distance: plan.distance,
-            faults: phase == .trouble && now >= quietUntil ? plan.faults : [], random: &random)
+            faults: phase == .trouble && now >= quietUntil ? plan.faults : [])
         lastMessage += 1
         let packet = Packet(
             from: present(node), to: replica, content: content(permitted), number: lastMessage,
@@ -166,6 +92,7 @@ extension SimulatedFederation {
         for frame in frames {
             guard case .message(let group, let message) = frame else { continue }
             switch message.kind {
+            case .timeoutNow: if preference(for: group) == [message.to] { events.note(.leadHandedToPreferred) }
             case .vote:
                 let candidacy = GroupHistory.Candidacy(term: message.term, candidate: message.from)
                 checker.groups[group]?.claims[candidacy] = LogPosition(term: message.logTerm, index: message.index)
@@ -176,6 +103,9 @@ extension SimulatedFederation {
                 guard !message.reject, let log = try? node.disk.store.log(of: group) else { continue }
                 checker.durableBeforeSaid(
                     group, message, hardState: log.initialState().hardState, lastIndex: log.lastIndex)
+                if message.kind == .appendResponse, message.index > log.lastIndex {
+                    events.note(.acknowledgedEntryReplaced)
+                }
                 guard message.kind == .voteResponse else { continue }
                 checker.voted(group, for: message.to, in: message.term, by: message.from)
                 if node.hearsOne, let term = try? log.term(at: log.lastIndex) {
@@ -187,8 +117,8 @@ extension SimulatedFederation {
     }
 
     func present(_ node: SimulatedNode) -> SimulatedProcess {
-        if let known = node.present, known.process == node.process {
-            if !plan.hasLineages || known.hello.lineage == node.peerDisks.lineage { return known }
+        if let known = node.present, known.process == node.process, known.hello.lineage == node.peerDisks.lineage {
+            return known
         }
         let new = SimulatedProcess(node)
         node.present = new
@@ -303,6 +233,7 @@ extension SimulatedFederation {
             // A peer whose place in the directory is not known here yet is judged again.
             return false
         }
+        noteWelcome(of: peer, at: node)
         // Whoever takes a new connection ends the old one first, also when its end was not noticed yet.
         if node.judged.contains(where: { $0.replica == replica && !$0.isOver }) {
             node.inbox.append(.peerDown(replica, died: true))
@@ -352,16 +283,21 @@ extension SimulatedFederation {
         let operation = newOperation()
         guard let next = delivery.next else {
             operations[operation] = .offer(delivery)
+            noteOffer(delivery.offer, to: receiver)
             return turn(receiver, [.snapshotOffer(delivery.offer) { answers.put(.offered(operation, $0)) }])
         }
         guard let chunk = try? delivery.source?.chunk(next) else { return fail(delivery) }
         operations[operation] = chunk.isLast ? .chunk(delivery) : .offer(delivery)
-        if chunk.isLast, phase == .trouble, plan.faults.contains(.writeCrashes), random.draw(below: 4) == 0 {
-            // The next write installs it.
-            receiver.disk.keepsLastWrite = random.draw(below: 2) == 0
-            receiver.disk.writesLeft = 0
-        }
+        if chunk.isLast { perhapsDieAtInstallation(receiver) }
         turn(receiver, [.snapshotChunk(delivery.offer, chunk) { answers.put(.offered(operation, $0)) }])
+    }
+
+    /// The node's next write installs a snapshot, and chance alone seldom lets a machine die just then.
+    func perhapsDieAtInstallation(_ node: SimulatedNode) {
+        let random = streams[.writeCrashes]
+        guard phase == .trouble, plan.faults.contains(.writeCrashes), random.draw(below: 4) == 0 else { return }
+        node.disk.keepsLastWrite = random.draw(below: 2) == 0
+        node.disk.writesLeft = 0
     }
 
     /// What the receiver said to an offer or a chunk.

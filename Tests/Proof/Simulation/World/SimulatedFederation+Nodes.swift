@@ -11,7 +11,7 @@ extension SimulatedFederation {
 
     func boot(_ node: SimulatedNode, after mode: CrashMode) {
         do {
-            node.disk = try node.disk.restarted(after: mode, random: &random)
+            node.disk = try node.disk.restarted(after: mode, random: streams[.powerLoss])
         } catch {
             return checker.fail("I2", "the store of node \(node.name) does not open: \(error)")
         }
@@ -70,13 +70,14 @@ extension SimulatedFederation {
     }
 
     private func configuration(of node: SimulatedNode) -> ShardConfiguration {
+        let random = streams[.processes]
         var configuration = ShardConfiguration(replica: node.replica, seed: random.next(), session: random.next())
         configuration.tick = 20_000_000
         configuration.heartbeatTicks = 5
         configuration.electionTicks = 50
         configuration.commitDelay = 3_000_000
         // Some processes are like those of a release without node heartbeats.
-        configuration.quiesces = configuration.seed % 8 != 0
+        configuration.quiesces = random.draw(below: 8) > 0
         configuration.preferenceHysteresis = 3_000_000_000
         configuration.unwillingPause = 5_000_000_000
         // However long the trouble was, who is preferred leads again long before patience ends.
@@ -167,7 +168,7 @@ extension SimulatedFederation {
                 checker.reached(append.group, log.lastIndex, append.hardState, by: replica)
             }
         }
-        node.disk.didDiscard = { [unowned self] in events.note(.transferDiscarded) }
+        node.disk.note = { [unowned self] in events.note($0) }
         node.disk.didApply = { [checker, unowned self] applies in
             for apply in applies {
                 checker.applied(apply.group, apply.applied, on: replica)
@@ -212,7 +213,9 @@ extension SimulatedFederation {
         record(.crash, node, "unsynced writes \(mode.rawValue)")
         for other in nodes where other.number != node.number && other.condition != .down {
             guard isSeen, !network.isCut(node.number, other.number) else { continue }
-            schedule(at: now + plan.distance / 2 + 1_000_000) { self.lost(process, by: other) }
+            // The end of a connection can be late like any message, and then the next process may come first.
+            let delay = strikes(.longDelays, oneIn: 8) ? streams[.longDelays].milliseconds(0..<4000) : 0
+            schedule(at: now + plan.distance / 2 + 1_000_000 + delay) { self.lost(process, by: other) }
         }
         schedule(at: now + wait) { self.restart(node) }
     }
@@ -220,8 +223,11 @@ extension SimulatedFederation {
     /// A node notices the end of a connection, unless it has taken another one of the same peer since.
     private func lost(_ peer: SimulatedProcess, by node: SimulatedNode) {
         let replica = peer.hello.replica
-        guard node.condition != .down,
-            let place = node.judged.firstIndex(where: { $0.replica == replica && $0.process == peer.process })
+        guard node.condition != .down else { return }
+        if node.judged.contains(where: { $0.replica == replica && $0.process > peer.process && !$0.isOver }) {
+            events.note(.endOfConnectionOvertaken)
+        }
+        guard let place = node.judged.firstIndex(where: { $0.replica == replica && $0.process == peer.process })
         else { return }
         node.judged[place].isOver = true
         node.gate.disconnected(peer.identity)
@@ -242,6 +248,7 @@ extension SimulatedFederation {
 
     /// What a crash leaves of the writes that were not synced.
     func drawCrashMode() -> CrashMode {
+        let random = streams[.powerLoss]
         guard plan.faults.contains(.powerLoss), random.draw(below: 2) == 0 else { return .kept }
         return random.draw(below: 2) == 0 ? .lost : .cut
     }
@@ -249,6 +256,7 @@ extension SimulatedFederation {
     func restart(_ node: SimulatedNode) {
         guard node.condition == .down, !node.isSwitchedOff, nodes.contains(where: { $0 === node }) else { return }
         record(.restart, node, "as \(node.replica.label)")
+        if node.crashMode != .kept { notePowerLoss(at: node) }
         boot(node, after: node.crashMode)
     }
 
@@ -281,6 +289,7 @@ extension SimulatedFederation {
         let local = node.clock.local(now)
         if local >= core.nextTurn { steps += UInt64(node.replicas.count) }
         let effects = core.turn(inbox, now: local, lastSync: node.lastSync)
+        if !effects.notices.isEmpty { noteHalts(among: effects.notices, after: inbox, at: node) }
         let (early, late) = node.outbox.takeSent()
         node.lastSync = effects.syncs > 0 ? 0 : nil
         if !node.disk.isDead, let time = node.disk.takeStall() {
@@ -324,8 +333,7 @@ extension SimulatedFederation {
             self.events.note(
                 last.isSnapshot ? .crashInSnapshotInstall : last.hasEntries ? .crashInAppend : .crashInApply)
         }
-        crash(
-            node, drawCrashMode(), isSeen: random.draw(below: 4) > 0,
-            restartAfter: UInt64(100 + random.draw(below: 3000)) * 1_000_000)
+        let random = streams[node.disk.isDamaged ? Faults.bitRot : .writeCrashes]
+        crash(node, drawCrashMode(), isSeen: random.draw(below: 4) > 0, restartAfter: random.milliseconds(100..<3100))
     }
 }

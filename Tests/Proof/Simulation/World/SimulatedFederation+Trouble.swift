@@ -6,31 +6,31 @@ import Storage
 extension SimulatedFederation {
     // MARK: Trouble
 
-    /// The next fault of those that are switched on, and when the one after it comes.
-    func injectFaults() {
+    /// The strike of this turn, and when the next turn comes.
+    func injectFaults(turn: Int) {
         guard phase == .trouble else { return }
         guard now < troubleEnds else { return heal() }
-        let kinds = Faults.names.map(\.fault).filter { plan.faults.contains($0) && Self.comesAtOnce.contains($0) }
-        if !kinds.isEmpty, now >= quietUntil { inject(kinds[random.draw(below: kinds.count)]) }
-        schedule(at: now + UInt64(1 + random.draw(below: Int(2 * plan.pace)))) { self.injectFaults() }
+        if now >= quietUntil, let strike = plan.strike(inTurn: turn) { inject(strike.fault, by: strike.random) }
+        let pause = UInt64(1 + streams[.pace].draw(below: Int(2 * plan.pace)))
+        schedule(at: now + pause) { self.injectFaults(turn: turn + 1) }
     }
 
-    /// Faults that strike; the others are a property of the network, the disks or the clocks all the time.
-    private static let comesAtOnce: Faults = [
-        .oneWayCuts, .partitions, .clogging, .pauses, .crashes, .writeCrashes, .diskFull, .wipes, .moves, .transfers,
-        .drains, .intrusions, .diskStalls, .bitRot, .forgetfulDisks, .mixedPrograms, .clockJumps,
-    ]
+    /// Whether a fault of the plan meets this one occasion, as it does one in `count` during the trouble.
+    func strikes(_ fault: Faults, oneIn count: Int) -> Bool {
+        guard phase == .trouble, now >= quietUntil, plan.faults.contains(fault) else { return false }
+        return streams[fault].draw(below: count) == 0
+    }
 
-    private func inject(_ fault: Faults) {
-        let node = pickTarget()
+    private func inject(_ fault: Faults, by random: RandomStream) {
+        let node = pickTarget(by: random)
         let time = UInt64(50 + random.draw(below: 4000)) * 1_000_000
         trace.absorb(fault.rawValue)
         switch fault {
-        case .oneWayCuts: cutOneWay(node, for: time)
-        case .partitions: partition(for: time)
-        case .clogging: clog()
+        case .oneWayCuts: cutOneWay(node, for: time, by: random)
+        case .partitions: partition(for: time, by: random)
+        case .clogging: clog(by: random)
         case .pauses: pause(node, for: time)
-        case .crashes: injectCrash(node, restartAfter: time)
+        case .crashes: injectCrash(node, restartAfter: time, by: random)
         case .writeCrashes:
             node.disk.keepsLastWrite = random.draw(below: 2) == 0
             let writes = random.draw(below: 12)
@@ -40,10 +40,10 @@ extension SimulatedFederation {
             fill(node, to: random.draw(below: 2) == 0 ? .low : .full)
             schedule(at: now + time) { self.fill(node, to: .good) }
         case .wipes: if mayLoseDisk(node), node.condition != .down { wipe(node) }
-        case .moves: if plan.isReconfigured { reconfigure(.replicaChanges) } else { move() }
-        case .transfers: transfer()
+        case .moves: if plan.isReconfigured { reconfigure(.replicaChanges, by: random) } else { move(by: random) }
+        case .transfers: transfer(by: random)
         case .drains: drain(node)
-        case .intrusions: intrude()
+        case .intrusions: intrude(by: random)
         case .diskStalls:
             if random.draw(below: 2) == 0 {
                 node.disk.stall = time
@@ -52,8 +52,8 @@ extension SimulatedFederation {
             slow(node, to: UInt64(130 + random.draw(below: 300)) * 1_000_000)
             schedule(at: now + 3 * time) { self.slow(node, to: nil) }
         case .bitRot: damage(node)
-        case .forgetfulDisks: watchForgetful(node)
-        case .mixedPrograms: raiseLevel()
+        case .forgetfulDisks: watchForgetful(node, by: random)
+        case .mixedPrograms: raiseLevel(by: random)
         case .clockJumps:
             node.clock.jump =
                 Int64(random.draw(below: Int(2 * SimulatedClock.longestJump))) - SimulatedClock.longestJump
@@ -67,14 +67,14 @@ extension SimulatedFederation {
     }
 
     /// Anybody, or half of the time the leader of some group: chance alone seldom strikes one leader after the other.
-    private func pickTarget() -> SimulatedNode {
+    private func pickTarget(by random: RandomStream) -> SimulatedNode {
         let anybody = nodes[random.draw(below: nodes.count)]
         guard random.draw(below: 2) == 0 else { return anybody }
         let group = manager.work[random.draw(below: manager.work.count)].group
         return runningLeader(of: group) ?? anybody
     }
 
-    private func cutOneWay(_ node: SimulatedNode, for time: UInt64) {
+    private func cutOneWay(_ node: SimulatedNode, for time: UInt64, by random: RandomStream) {
         let other = nodes[random.draw(below: nodes.count)]
         guard other.number != node.number else { return }
         record(.fault, node, "is not heard by \(other.name)")
@@ -83,8 +83,8 @@ extension SimulatedFederation {
     }
 
     /// Half of the time one node stands alone.
-    private func partition(for time: UInt64) {
-        let lonely = random.draw(below: 2) == 0 ? pickTarget() : nil
+    private func partition(for time: UInt64, by random: RandomStream) {
+        let lonely = random.draw(below: 2) == 0 ? pickTarget(by: random) : nil
         let sides = machines.map { node in lonely.map { $0 === node } ?? (random.draw(below: 2) == 0) }
         var ways: [(from: Int, to: Int)] = []
         for a in nodes {
@@ -101,17 +101,15 @@ extension SimulatedFederation {
         record(.fault, nil, "mended: " + (ways.count == 1 ? "n\(ways[0].from) to n\(ways[0].to)" : "the partition"))
         for way in ways { network.mend(way.from, way.to) }
         // A leader that was cut off comes back just when the next one dies, before that could say a word to it.
-        if ways.count > 1, phase == .trouble, now >= quietUntil, plan.faults.contains(.crashes),
-            random.draw(below: 2) == 0
-        {
-            injectCrash(pickTarget(), restartAfter: 2_000_000_000)
-        }
+        guard ways.count > 1, strikes(.crashes, oneIn: 2) else { return }
+        let random = streams[.crashes]
+        injectCrash(pickTarget(by: random), restartAfter: 2_000_000_000, by: random)
     }
 
     private static func names(_ nodes: [SimulatedNode]) -> String { nodes.map(\.name).joined(separator: " ") }
 
     /// Holds back everybody's messages and lets them go one node after the other ("swizzle-clogging", FoundationDB).
-    private func clog() {
+    private func clog(by random: RandomStream) {
         record(.fault, nil, "all messages are held back")
         var order = nodes.map(\.number)
         var time = now
@@ -130,12 +128,12 @@ extension SimulatedFederation {
         schedule(at: now + time) { self.resume(node) }
     }
 
-    private func injectCrash(_ node: SimulatedNode, restartAfter time: UInt64) {
+    private func injectCrash(_ node: SimulatedNode, restartAfter time: UInt64, by random: RandomStream) {
         crash(node, drawCrashMode(), isSeen: random.draw(below: 3) > 0, restartAfter: time)
     }
 
     /// A placement's replicas, one or two of them, move to nodes that never had it.
-    private func move() {
+    private func move(by random: RandomStream) {
         let placement = plan.placements[random.draw(below: plan.placements.count)]
         let place = manager.place(of: placement.group)
         let work = manager.work[place]
@@ -153,7 +151,7 @@ extension SimulatedFederation {
             "should be on \(Self.names(manager.work[place].desired.map { self.node($0) }))")
     }
 
-    private func transfer() {
+    private func transfer(by random: RandomStream) {
         let group = manager.work[random.draw(below: manager.work.count)].group
         guard let node = runningLeader(of: group) else { return }
         events.note(.leadershipMoved)
@@ -175,7 +173,7 @@ extension SimulatedFederation {
     }
 
     /// Somebody asks for a replica outside of the placement, and puts one there by force.
-    private func intrude() {
+    private func intrude(by random: RandomStream) {
         let placement = plan.placements[random.draw(below: plan.placements.count)]
         guard let outsider = nodes.first(where: { !plan.permits(placement, node: $0.number) }),
             outsider.condition == .running, let leader = runningLeader(of: placement.group)

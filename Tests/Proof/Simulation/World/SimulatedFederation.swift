@@ -16,7 +16,7 @@ package final class SimulatedFederation {
 
     package let plan: SimulationPlan
     let checker = InvariantChecker()
-    var random: Randomness
+    let streams: RandomStreams
     var now: UInt64 = 1_000_000_000
     private var queue = EventQueue()
     /// Whether the operators had their turn just now.
@@ -67,16 +67,17 @@ package final class SimulatedFederation {
         let plan = plan.completed
         self.plan = plan
         target = TargetTopology(plan: plan)
-        random = Randomness(seed: plan.draws)
-        network = SimulatedNetwork(nodes: plan.machines)
+        streams = RandomStreams(plan: plan)
+        network = SimulatedNetwork(nodes: plan.machines, streams: streams)
         manager = SimulatedManager(plan: plan)
         trace = Trace(nodes: plan.machines, keeping: keeping)
+        let olderPrograms = plan.olderPrograms
         for number in 1...plan.machines {
-            let rate = plan.faults.contains(.clockRates) ? UInt64(800 + random.draw(below: 401)) : 1000
-            let clock = SimulatedClock(rate: rate, offset: UInt64(random.draw(below: 1_000_000_000)))
+            let rate = plan.faults.contains(.clockRates) ? UInt64(800 + streams[.clockRates].draw(below: 401)) : 1000
+            let clock = SimulatedClock(rate: rate, offset: UInt64(streams[.clocks].draw(below: 1_000_000_000)))
             let node = SimulatedNode(
                 number: number, region: plan.region(ofNode: number).name, clock: clock, storeID: newStoreID())
-            if !plan.olderPrograms.contains(number) { node.featureLevel = plan.newestFeatureLevel }
+            if !olderPrograms.contains(number) { node.featureLevel = plan.newestFeatureLevel }
             node.isOutdated = plan.faults.contains(.upgrades) && number <= plan.nodes
             node.file = target.endpoints
             machines.append(node)
@@ -87,7 +88,7 @@ package final class SimulatedFederation {
 
     func node(_ number: Int) -> SimulatedNode { machines[number - 1] }
 
-    func newStoreID() -> [UInt8] { (0..<16).map { _ in UInt8(truncatingIfNeeded: random.next()) } }
+    func newStoreID() -> [UInt8] { streams[.storeIDs].bytes(16) }
 
     func record(
         _ kind: TraceStep.Kind, _ node: SimulatedNode?, about group: GroupID? = nil, isRoutine: Bool = false,

@@ -65,6 +65,8 @@ struct SimulatedReplica {
     let published: PublishedGroupStatus
     /// What was seen after the last turn.
     var seen = Seen()
+    /// The term in which it led, had applied a joint configuration, and could not propose to leave that.
+    var heldInJointIn: Term?
 
     struct Seen: Hashable {
         var term = Term.zero

@@ -5,7 +5,7 @@ import Storage
 protocol SimulatedStore {
     var store: any NodeStore { get }
     /// What the next process on the machine opens. This value is used no more.
-    func afterCrash(_ mode: CrashMode, random: inout Randomness) throws(StorageError) -> any SimulatedStore
+    func afterCrash(_ mode: CrashMode, random: RandomStream) throws(StorageError) -> any SimulatedStore
     /// The same store as it is now, for a disk that will forget everything after; nil when it cannot be copied.
     func copyNow() -> (any SimulatedStore)?
     /// Runs a call that waits for the store's background work.
@@ -17,7 +17,7 @@ protocol SimulatedStore {
 extension InMemoryStore: SimulatedStore {
     var store: any NodeStore { self }
 
-    func afterCrash(_ mode: CrashMode, random: inout Randomness) -> any SimulatedStore {
+    func afterCrash(_ mode: CrashMode, random: RandomStream) -> any SimulatedStore {
         switch mode {
         case .kept: crash(losingUnsynced: false)
         case .lost: crash(losingUnsynced: true)
@@ -59,7 +59,7 @@ final class SimulatedRocksDB: SimulatedStore {
         self.disk = disk
     }
 
-    func afterCrash(_ mode: CrashMode, random: inout Randomness) throws(StorageError) -> any SimulatedStore {
+    func afterCrash(_ mode: CrashMode, random: RandomStream) throws(StorageError) -> any SimulatedStore {
         disk.kill()
         store.close()
         guard disk.crash(mode, seed: random.next()) != nil else {

@@ -13,23 +13,21 @@ package struct SimulationPlan: Hashable, Sendable {
     }
 
     package var seed: UInt64
-    package var nodes: Int
+    package var nodes = 0
     /// Node `n` stands in region `(n - 1) % count`.
-    package var regions: [RegionPlan]
-    package var placements: [PlacementPlan]
-    package var faults: Faults
-    package var clients: Int
+    package var regions: [RegionPlan] = []
+    package var placements: [PlacementPlan] = []
+    package var faults: Faults = []
+    package var clients = 0
     /// Nanoseconds with trouble, after the federation stands.
-    package var trouble: UInt64
+    package var trouble: UInt64 = 0
     /// Whether frames go through the node-to-node format, as on a real wire.
-    package var encodesFrames: Bool
+    package var encodesFrames = false
     /// One way between regions, nanoseconds.
-    package var distance: UInt64
+    package var distance: UInt64 = 0
     /// Between two faults, on average; nanoseconds.
     package var pace: UInt64 = 700_000_000
     package var limits = Limits()
-    /// Nodes that begin with an older program, when programs are mixed.
-    package var olderPrograms: [Int] = []
     package var stores = SimulatedStoreKind.inMemory
     /// Which of many runs of this plan; the seed's own is 0.
     package var luck: UInt64 = 0
@@ -62,83 +60,8 @@ package struct SimulationPlan: Hashable, Sendable {
     /// `faults` replaces what the seed would switch on; nothing else changes by that.
     package init(seed: UInt64, faults chosen: Faults? = nil) {
         self.seed = seed
-        var random = Randomness(seed: seed ^ 0x5EED_0F_C1A7_16E5)
-        let count = 3 + random.draw(below: 7)
-        nodes = count
-        let regionCount = count < 5 ? 2 : 2 + random.draw(below: 3)
-        // The last of three or four regions is under another law.
-        regions = (0..<regionCount).map { place in
-            RegionPlan(name: "r\(place + 1)", jurisdiction: place > 1 && place == regionCount - 1 ? "US" : "EU")
-        }
-        let plans = regions
-        let groups = 2 + random.draw(below: 7)
-        placements = (0..<groups).map { place in
-            let isOpen = random.draw(below: 4) == 0
-            let jurisdictions = isOpen ? ["EU", "US"] : ["EU"]
-            var permitted = (1...count).filter { jurisdictions.contains(plans[($0 - 1) % regionCount].jurisdiction) }
-            let size = random.draw(below: 6) == 0 ? 1 : random.draw(below: 3) == 0 && permitted.count >= 5 ? 5 : 3
-            var holders: [Int] = []
-            while holders.count < size, !permitted.isEmpty {
-                holders.append(permitted.remove(at: random.draw(below: permitted.count)))
-            }
-            return PlacementPlan(
-                group: GroupID(UInt64(place + 2)), name: "p\(place + 1)", jurisdictions: jurisdictions,
-                holders: holders.sorted())
-        }
-        clients = 2 + random.draw(below: 5)
-        pace = [100_000_000, 250_000_000, 700_000_000][random.draw(below: 3)]
-        trouble = UInt64(3 + random.draw(below: 8)) * 1_000_000_000 + 10 * pace
-        encodesFrames = random.draw(below: 8) == 0
-        distance = UInt64(1 + random.draw(below: 40)) * 1_000_000
-        var drawn: Faults = []
-        let share = 1 + random.draw(below: 8)
-        let drawnLater: Faults = [
-            .clouds, .reconfigurations, .lifecycle, .disasters, .auditRecords, .approvals, .resources,
-            .clusterRecords, .objects, .partners, .leases, .schedules, .largeGroups, .nonVoters, .caches, .scripted,
-        ]
-        for (fault, _) in Faults.names where fault.isDisjoint(with: drawnLater) && random.draw(below: 8) < share {
-            drawn.insert(fault)
-        }
-        faults = chosen ?? drawn
-        if faults.contains(.mixedPrograms) { olderPrograms = (1...count).filter { _ in random.draw(below: 2) == 0 } }
-        if random.draw(below: 2) == 0 { limits.append = [1, 600][random.draw(below: 2)] }
-        if random.draw(below: 3) == 0 { limits.inflight = 1 + random.draw(below: 3) }
-        if random.draw(below: 3) == 0 { limits.apply = 1 }
-        guard chosen == nil else { return }
-        drawLaterFaults(&random)
-        drawLargeGroups()
-    }
-
-    private mutating func drawLaterFaults(_ random: inout Randomness) {
-        if random.draw(below: 2) == 0 {
-            for fault in Faults.reconfigurations.elements where random.draw(below: 3) > 0 { faults.insert(fault) }
-        }
-        if random.draw(below: 2) == 0 { faults.formUnion(random.draw(below: 2) == 0 ? .turnover : .lifecycle) }
-        if !isReconfigured, random.draw(below: 5) < 2 { drawDisaster(&random) }
-        if faults.contains(.turnover), random.draw(below: 2) == 0 { faults.insert(.auditRecords) }
-        if random.draw(below: 4) == 0 { faults.insert(.approvals) }
-        if faults.contains(.turnover), random.draw(below: 2) == 0 { faults.insert(.resources) }
-        if faults.contains(.replicaChanges), random.draw(below: 3) == 0 { faults.insert(.clouds) }
-        if faults.contains(.resources), random.draw(below: 2) == 0 { faults.insert(.clusterRecords) }
-        if faults.contains(.resources), random.draw(below: 2) == 0 { faults.insert(.objects) }
-        if faults.isDisjoint(with: [.resources, .objects]), random.draw(below: 5) == 0 { faults.insert(.partners) }
-        if faults.contains(.resources), random.draw(below: 4) > 0 { faults.insert(.leases) }
-        if faults.contains(.resources), random.draw(below: 4) > 0 { faults.insert(.schedules) }
-        let mayHaveNonVoters = isReconfigured && faults.contains(.turnover) && !faults.contains(.partners)
-        if mayHaveNonVoters, random.draw(below: 2) == 0 { faults.insert(.nonVoters) }
-        if !faults.isDisjoint(with: [.resources, .partners]), random.draw(below: 2) == 0 { faults.insert(.caches) }
-    }
-
-    /// From a source of its own, so that the choices before and after it stay as they are.
-    private mutating func drawLargeGroups() {
-        var random = Randomness(seed: seed ^ 0x1A26_E620_0B5E_ED01)
-        if random.draw(below: 2) == 0 { faults.insert(.backgroundWork) }
-        if admitsFloods { faults.insert(.floods) }
-    }
-
-    private mutating func drawDisaster(_ random: inout Randomness) {
-        faults.formUnion([.auditRecords, random.draw(below: 2) == 0 ? .recoveries : .restores])
-        for fault in [Faults.returningDisks, .rivalOperators] where random.draw(below: 4) > 0 { faults.insert(fault) }
+        drawFederation()
+        if let chosen { faults = chosen } else { drawFaults() }
     }
 
     /// Whether nodes change members themselves, as their directories say.
@@ -275,7 +198,7 @@ extension SimulationPlan.Limits {
 }
 
 /// What replaces some of the choices of a seed, so that a failing run can be made smaller. Nothing else of its plan
-/// changes by that, but the run takes another course from the first draw that is missing.
+/// changes by that, but the run takes another course from the first fault or call that is missing.
 package struct PlanChanges: Hashable, Sendable {
     /// Why a plan cannot be changed like this, in words.
     package struct Refusal: Error, Hashable, Sendable, CustomStringConvertible {

@@ -164,7 +164,26 @@ package enum RareEvent: Int, Hashable, Sendable, CaseIterable {
     case approvedRequestRevoked, firstRequestRevoked, partnerRemovedUnderRequest, restoreUndidWipe
     case snapshotReadInBackground, sweptInBackground, crashInBackgroundWork, transferDiscarded, floodOutlived
     case cacheServed, cacheOutlivedKey, cacheRenewalRefused, cacheRaiseApproved, cachePolicyRedone, cachePolicyCopied
+    // The situations in which a mistake has shown. Pinned seeds bring them about.
+    case leadHandedToPreferred, renewedLeaderMetLaggingNode, wholeSnapshotResumed, knownSnapshotOffered
+    case jointLeftAfterFailedTransfer, replicaMadeAgain, lossAwaitedRemoval, endOfConnectionOvertaken
+    case quarantinedByLateAnswer, acknowledgedEntryReplaced, lastVoterLostPowerAfterChange, haltedBeforeVoteRequest
+    case rowsAskedOfDeadStore, digestAskedOfDeadStore, onlyReplicaAwaitedNewDisk
+    case emptyDiskLetIn, emptyDiskTurnedAwayByMeeting, twoFormerHoldersLackedEpoch
+    case moveAwaitedAddresses, moveAwaitedLeavingNode, lossAwaitedAddresses, cloudKeptForDemotedVoter
+    case refusedLoadKeptApprovers, sparedSecretRemovedByRival, abandonedWrapNotRepeated, retryAwaitedTenantKey
+    case laterHolderNamed, stopAwaitedBacklog, renewalAwaitedBacklog
+    case keptReplicaShowedLead, diskOfForgottenMoveDestroyed, forbiddenPartnerRowLost
+    case destructionDelayedByNetwork, approversLeftInBacklog, attestedReceiptReopened
     case historyOrdered, historyUnknown
+
+    /// The event that has this name in a report.
+    package init?(name: String) {
+        guard let place = Self.names.firstIndex(of: name) else { return nil }
+        self = Self.allCases[place]
+    }
+
+    private static let names = allCases.map(\.name)
 
     package var name: String {
         "\(self)".reduce(into: "") { text, letter in
@@ -181,7 +200,8 @@ package struct RareEventCounts: Hashable, Sendable {
     package init() {}
 
     package subscript(event: RareEvent) -> UInt64 { counts[event.rawValue] }
-    mutating func note(_ event: RareEvent, _ times: UInt64 = 1) { counts[event.rawValue] += times }
+    /// Counts the event.
+    package mutating func note(_ event: RareEvent, _ times: UInt64 = 1) { counts[event.rawValue] += times }
 
     package static func += (a: inout Self, b: Self) {
         for place in a.counts.indices { a.counts[place] += b.counts[place] }

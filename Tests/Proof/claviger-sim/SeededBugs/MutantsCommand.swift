@@ -10,8 +10,8 @@ struct MutantsCommand: ParsableCommand {
         discussion: """
             The mistakes are the files of Tests/Proof/SeededBugs. They are built into a copy of the sources, all of \
             them at once; a variable of the environment chooses one. Runs in the repository. Exits with 1 when a \
-            mistake is noticed by nothing. The layer chaos plays the scenarios that a mistake names, on real nodes: it \
-            wants root and a machine that does nothing else.
+            mistake is noticed by nothing. One that only makes a layer slow is listed apart. The layer chaos plays the \
+            scenarios that a mistake names, on real nodes: it wants root and a machine that does nothing else.
             """)
 
     @Option(name: .customLong("dir"), help: "The copy of the sources, and its build.")
@@ -19,7 +19,7 @@ struct MutantsCommand: ParsableCommand {
 
     @Option(help: "Numbers of the mistakes, with commas between them; all unless given.") var only: String?
     @Option(help: "Layers of checks, with commas between them; all but chaos unless given.") var layers: String?
-    @Flag(help: "Ask the next layer of checks only while no other one has noticed the mistake.") var quick = false
+    @Flag(help: "Ask the next layer of checks only while no other one has caught the mistake.") var quick = false
     @Option(help: "Seeds to simulate for each mistake.") var seeds = 200
     @Option(help: "Crash cycles for each mistake of the store.") var cycles = 300
     @Option(help: "Trials with damaged files for each mistake of the store.") var trials = 350
@@ -29,6 +29,11 @@ struct MutantsCommand: ParsableCommand {
     var etcd = "../shared/conformance/etcd-raft"
 
     @Option(help: "table or json.") var output = ReportForm.table
+
+    @Option(
+        help: ArgumentHelp("Also write which mistakes were caught, slow or missed to this file.", valueName: "file"))
+    var json: String?
+
     @Flag(help: "Write the copy and end.") var prepareOnly = false
     @Flag(help: "Take the copy as it was built last.") var noBuild = false
     @Flag(help: "Take it as given that all checks pass without a mistake.") var noControl = false
@@ -50,6 +55,7 @@ struct MutantsCommand: ParsableCommand {
             throw ValidationError(error.description)
         }
         let chosen = try choose(from: list)
+        let file = try JSONFile.emptied(at: json)
         if !noBuild {
             try tree.write(list)
             if prepareOnly { return try Console.say("the copy is in \(tree.path)") }
@@ -60,7 +66,10 @@ struct MutantsCommand: ParsableCommand {
             etcd: FileManager.default.fileExists(atPath: etcd) ? etcd : nil,
             scenarios: Set(chosen.flatMap(\.scenarios)).sorted())
         if !noControl { try control(&checks, of: chosen) }
-        try judge(chosen, with: checks)
+        let matrix = try judge(chosen, with: checks)
+        try file?.write(matrix.summary)
+        try output.show(matrix, matrix.lines)
+        if !matrix.isComplete { throw ExitCode(1) }
     }
 
     /// The mistakes that a layer is asked about.
@@ -108,7 +117,7 @@ struct MutantsCommand: ParsableCommand {
         }
     }
 
-    private func judge(_ bugs: [SeededBug], with checks: SeededChecks) throws {
+    private func judge(_ bugs: [SeededBug], with checks: SeededChecks) throws -> SeededBugMatrix {
         var matrix = SeededBugMatrix()
         let chosen = try chosenLayers()
         for bug in bugs {
@@ -123,8 +132,7 @@ struct MutantsCommand: ParsableCommand {
             let cells = verdicts.map { "\($0.layer.rawValue) \($0.cell)" }.joined(separator: ", ")
             Self.progress("\(bug.number) \(bug.title): \(cells)")
         }
-        try output.show(matrix, matrix.lines)
-        if !matrix.isComplete { throw ExitCode(1) }
+        return matrix
     }
 
     /// A line of progress on a terminal; nothing in a pipe.

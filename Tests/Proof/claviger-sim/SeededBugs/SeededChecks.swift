@@ -11,7 +11,7 @@ struct SeededChecks {
     var etcd: String?
     /// The scenarios of chaos that are run without a mistake.
     var scenarios: [String]
-    /// Seconds that a layer may take. Whatever waits for ever was noticed, too. A scenario takes a minute.
+    /// Seconds that a layer may take before it counts as hung. A scenario takes a minute.
     var limits: [CheckLayer: Double] = [.chaos: 3600]
 
     /// Tests of the modules with mistakes and of those right above.

@@ -231,6 +231,32 @@ struct SeededBugTests {
             ])
     }
 
+    @Test func `a bug that only makes a run slow is neither caught nor missed`() throws {
+        let hung = CheckVerdict(layer: .tests, output: "", succeeded: false, isTrap: true, isHung: true, seconds: 1)
+        #expect(hung.end == .hung && !hung.isCatch)
+        var matrix = SeededBugMatrix()
+        matrix.rows = [
+            SeededBugMatrix.Row(try Self.bug(7, "a", "isSeeded(7)"), [hung]),
+            SeededBugMatrix.Row(
+                try Self.bug(8, "a", "isSeeded(8)"), [hung, CheckVerdict(layer: .storms, end: .failed, seconds: 1)]),
+        ]
+        #expect(matrix.isComplete)
+        #expect(
+            matrix.lines == [
+                "no.  bug  tests  storms", "8    t    hung   yes", "", "only slow:", "7    t    hung", "",
+                "1 of 2 bugs caught", "1 of 2 bugs only made a run slow", "only slow: 7 t",
+            ])
+        matrix.rows.append(SeededBugMatrix.Row(try Self.bug(9, "a", "isSeeded(9)"), []))
+        #expect(matrix.summary.caught == [8] && matrix.summary.slow == [7] && matrix.summary.missed == [9])
+    }
+
+    @Test func `a test that has failed counts although another one hung`() {
+        let text = "✘ Test \"a\" failed after 2 seconds with 1 issue.\n"
+        let verdict = CheckVerdict(
+            layer: .tests, output: text, succeeded: false, isTrap: true, isHung: true, seconds: 1)
+        #expect(verdict.isCatch && verdict.cell == "1")
+    }
+
     @Test("A layer that could not say has noticed nothing, and the matrix tells why") func undecided() throws {
         var matrix = SeededBugMatrix()
         let verdict = CheckVerdict(layer: .chaos, end: .undecided, reason: "a was skipped: no root", seconds: 1)

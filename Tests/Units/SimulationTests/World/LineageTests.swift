@@ -30,11 +30,4 @@ struct LineageTests {
         }
         #expect(events.filter(totals.events.missing.contains) == [])
     }
-
-    /// In these seeds the fenced node has led the placement, a move is forgotten, and a partner's row is lost.
-    @Test(arguments: [302, 359, 504] as [UInt64])
-    func `partners come to rest after a second recovery`(seed: UInt64) {
-        let result = SeedRun.result(of: seed, faults: [.partners, .fencedRecoveries])
-        #expect(result.violation == nil, "\(result.failure(commit: nil).joined(separator: "\n"))")
-    }
 }

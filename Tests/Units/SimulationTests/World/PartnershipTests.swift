@@ -25,7 +25,7 @@ struct PartnershipTests {
         ),
         (changes([.recoveries, .returningDisks]), [.publicationInterrupted]),
     ]
-    static let events = kinds.flatMap(\.events) + [RareEvent.restoreUndidWipe]
+    static let events = kinds.flatMap(\.events)
 
     private static func changes(_ faults: Faults, trouble: UInt64 = 4000) -> PlanChanges {
         PlanChanges(faults: [faults, .partners], clients: 0, placements: ["p1"], trouble: trouble)
@@ -40,33 +40,6 @@ struct PartnershipTests {
             totals.add(result)
         }
         #expect(events.filter(totals.events.missing.contains) == [])
-    }
-
-    /// Few seeds have a whole wipe and then a disaster before their backups are replaced.
-    @Test(arguments: [473, 539] as [UInt64])
-    func `after a wipe, only the epoch key of a later restore leads to the version`(seed: UInt64) throws {
-        let plan = try SimulationPlan(seed: seed).changed(by: Self.changes(.restores, trouble: 6000))
-        let result = SeedRun.result(of: plan)
-        #expect(result.violation == nil, "\(result.failure(commit: nil).joined(separator: "\n"))")
-        #expect(!result.events.missing.contains(.restoreUndidWipe))
-    }
-
-    @Test func `the partners pull until a destruction that the network has delayed is committed`() {
-        var plan = SimulationPlan(seed: 876_966_684_112)
-        plan.faults.subtract([.largeGroups, .caches])
-        let result = SeedRun.result(of: plan)
-        #expect(result.violation == nil, "\(result.failure(commit: nil).joined(separator: "\n"))")
-    }
-
-    @Test func `the owner removes approvers that were still in the backlog of its log`() {
-        let result = SeedRun.result(of: SimulationPlan(seed: 332_391_931_663))
-        #expect(result.violation == nil, "\(result.failure(commit: nil).joined(separator: "\n"))")
-    }
-
-    @Test func `the partners close a receipt that a pull has reopened after an attestation`() {
-        let result = SeedRun.result(of: SimulationPlan(seed: 125_503_089_670))
-        #expect(result.violation == nil, "\(result.failure(commit: nil).joined(separator: "\n"))")
-        #expect(!result.events.missing.contains(.partnerWipeAttested))
     }
 
     @Test("About one seed in seven has partners") func share() {

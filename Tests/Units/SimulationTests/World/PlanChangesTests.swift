@@ -4,8 +4,7 @@ import Testing
 
 @Suite("Changed plans")
 struct PlanChangesTests {
-    /// Seven nodes.
-    private static let plan = SimulationPlan(seed: 807)
+    private static let plan = SimulationPlan.first { $0.nodes == 7 && $0.placements[1].holders[0] <= 5 }
 
     @Test("What is not named stays as the seed chose it") func nothing() throws {
         #expect(try Self.plan.changed(by: PlanChanges()) == Self.plan)
@@ -68,7 +67,7 @@ struct PlanChangesTests {
             let plan = try Self.plan.changed(by: changes)
             #expect(try Self.read(plan.arguments) == plan)
         }
-        #expect(Self.plan.arguments == ["--seed", "807"])
+        #expect(Self.plan.arguments == ["--seed", "\(Self.plan.seed)"])
     }
 
     /// As a command line is read.
@@ -105,8 +104,7 @@ struct PlanChangesTests {
 @Suite("Shrinking of plans")
 struct PlanShrinkerTests {
     private static let everything = Faults.names.reduce(into: Faults()) { $0.insert($1.fault) }
-    /// Nine nodes.
-    private static let plan = SimulationPlan(seed: 4, faults: everything)
+    private static let plan = SimulationPlan.first(faults: everything) { $0.nodes == 9 && $0.clients > 2 }
 
     /// A run that nobody plays: it fails where `violation` says so.
     private static func planted(_ violation: @escaping (SimulationPlan) -> Violation?) -> (SimulationPlan)
@@ -136,7 +134,8 @@ struct PlanShrinkerTests {
         #expect(shrunk.result.plan.placements.map(\.name) == [needed.name])
         #expect(shrunk.result.plan.trouble == 3_000_000_000)
         let words =
-            "--seed 4 --nodes \(nodes) --placements \(needed.name) --clients 2 --trouble 3000 --faults loss,wipes"
+            "--seed \(plan.seed) --nodes \(nodes) --placements \(needed.name) --clients 2 --trouble 3000 "
+            + "--faults loss,wipes"
         #expect(shrunk.lines.last == "  claviger-sim replay " + words)
     }
 
@@ -195,7 +194,8 @@ struct PlanShrinkerTests {
             result.violation = result.events[.leaderCrash] > 0 ? Violation("I99", "a leader crashed") : nil
             return result
         }
-        let plan = SimulationPlan(seed: 3, faults: [.loss, .duplication, .crashes, .longDelays, .shortLogs])
+        let plan = SimulationPlan.first(
+            faults: [.loss, .duplication, .crashes, .longDelays, .shortLogs], where: \.isSmall)
         let shrunk = try #require(PlanShrinker(budget: 100, tries: 1, run: run).shrink(plan))
         let smallest = shrunk.result.plan
         #expect(smallest.faults == [.crashes])

@@ -4,10 +4,12 @@ import Testing
 @Suite("Replays")
 struct ReplayTests {
     /// Three nodes and two placements with everything that a short run can have.
-    private static let plan = SimulationPlan(seed: 3, faults: [.loss, .crashes, .pauses, .partitions])
+    private static let plan = SimulationPlan.first(faults: [.loss, .crashes, .pauses, .partitions]) {
+        $0.nodes == 3 && $0.placements.count == 2 && $0.pace == 700_000_000
+    }
 
     private static func shortened(_ plan: SimulationPlan) throws -> SimulationPlan {
-        try plan.changed(by: PlanChanges(clients: 2, trouble: 6_000))
+        try plan.changed(by: PlanChanges(clients: 2, trouble: 10_000))
     }
 
     @Test("A run that is looked at is the run that was not", arguments: [UInt64(3), 8])

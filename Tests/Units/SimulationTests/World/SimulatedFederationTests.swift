@@ -16,119 +16,11 @@ struct SimulatedFederationTests {
         }
     }
 
-    /// Seeds that showed a mistake before it was mended: what it was.
-    static let regressions: [(seed: UInt64, mistake: String)] = [
-        (2, "the preferred leader was never handed the lead"),
-        (134, "a renewed node that led the directory was turned away by who had been down meanwhile"),
-        (271, "a snapshot whose chunks were all there after a crash was never installed"),
-        (285, "a joint configuration was never left after a transfer that failed"),
-        (807, "the simulated operator forgot a member whose machine died while its replica was made"),
-        (875, "a snapshot that a replica had already was refused for ever, and its leader never learned why"),
-        (1231, "a disk was lost that a group still needed: its last voter had not applied the node's removal"),
-        (1181, "the end of a connection, noticed after the next one was taken, closed the gate to the peer"),
-        (1596, "an acknowledgement under way when a disk forgot what it said counted as never given"),
-        (1897, "the same, with another placement"),
-        (2694, "a check took what a later leader had replaced for an acknowledged entry that was not written"),
-        (15975, "the voter that was left went back behind a change of members when it lost power"),
-        (22876, "a leader that halted on an entry still refused its vote in the same turn"),
-        (31390, "a simulated store that had died still gave rows to the entries after its death"),
-        (32419, "the same, within a digest's entry"),
-        (47881, "the simulated operator moved a group to a disk that was to be replaced, and then could not"),
-        (98859, "an empty disk that only a leader without a directory had met was never told to rejoin"),
-    ]
-
-    @Test func `the check of approvers counts the first items of a refused load`() {
-        var plan = SimulationPlan(seed: 1142)
-        plan.faults.subtract([.largeGroups, .nonVoters, .caches])
-        let result = SeedRun.result(of: plan)
-        #expect(result.violation == nil, "\(String(describing: result.violation))")
-    }
-
-    @Test("What was mended stays mended", arguments: cases(regressions.map(\.seed), quick: [134, 271]))
-    func staysMended(seed: UInt64) {
-        let later: Faults = [
-            .reconfigurations, .lifecycle, .disasters, .auditRecords, .resources, .clusterRecords, .objects, .partners,
-            .leases, .schedules, .largeGroups, .nonVoters, .caches,
-        ]
-        let result = SeedRun.result(of: seed, faults: SimulationPlan(seed: seed).faults.subtracting(later))
-        #expect(result.violation == nil, "seed \(seed): \(String(describing: result.violation))")
-    }
-
-    /// A replica moves on before its former holder is removed, and an epoch begins that neither former holder gets.
-    static let repeatedMoves: [(seed: UInt64, changes: PlanChanges)] = [
-        (50529, PlanChanges(faults: [.moves, .turnover, .clockJumps], clients: 0, nodes: 3, trouble: 1900, luck: 7)),
-        (
-            50185,
-            PlanChanges(
-                faults: [.moves, .mixedPrograms], clients: 0, placements: ["p2", "p3"], nodes: 5, trouble: 4200)
-        ),
-    ]
-
-    @Test("Two former holders that lack the newest epoch key are both removed", arguments: repeatedMoves)
-    func formerHolders(seed: UInt64, changes: PlanChanges) throws {
-        let result = SeedRun.result(of: try SimulationPlan(seed: seed).changed(by: changes))
-        #expect(result.violation == nil, "seed \(seed): \(String(describing: result.violation))")
-    }
-
-    @Test("A second machine moves only when the other nodes know where the first one went") func secondMove() {
-        let result = SeedRun.result(
-            of: 52955,
-            faults: SimulationPlan(seed: 52955).faults.subtracting([
-                .auditRecords, .clouds, .clusterRecords, .objects, .partners, .largeGroups, .nonVoters, .caches,
-            ]))
-        #expect(result.violation == nil, "\(String(describing: result.violation))")
-    }
-
-    @Test("The move of a voter that is to leave also delays the next move") func moveOfLeavingVoter() {
-        let result = SeedRun.result(of: SimulationPlan(seed: 760_710_451_325))
-        #expect(result.violation == nil, "\(String(describing: result.violation))")
-    }
-
-    @Test("No disk is lost while it alone can tell a node where another one went") func lossAfterMove() {
-        let faults = SimulationPlan(seed: 900_000_000_010).faults.subtracting([
-            .clouds, .clusterRecords, .objects, .partners, .largeGroups, .nonVoters, .caches,
-        ])
-        let result = SeedRun.result(of: 900_000_000_010, faults: faults)
-        #expect(result.violation == nil, "\(String(describing: result.violation))")
-    }
-
-    @Test("A rival's redo may remove a secret that the first one has spared") func rivalRedo() {
-        let result = Self.resultWithoutClusters(of: 133_517_512_175)
-        #expect(result.violation == nil, "\(String(describing: result.violation))")
-    }
-
-    @Test("A write that was wrapped in an abandoned history is not repeated in the new one") func abandonedWrap() {
-        let result = Self.resultWithoutClusters(of: 900_000_000_226)
-        #expect(result.violation == nil, "\(String(describing: result.violation))")
-    }
-
-    /// Seeds that showed a mistake with all the faults of their plans: what it was.
-    static let wholePlans: [(seed: UInt64, mistake: String)] = [
-        (597, "a simulated write was repeated at a node that lacked the tenant key which wraps it"),
-        (887, "no receipt waited for a lost disk that had become a holder after the restored backup"),
-        (1171, "simulated schedules added entries faster than a slow group could commit them"),
-        (1738, "a region changed its cloud while its node was giving up its vote"),
-    ]
-
-    @Test("What was mended stays mended under all faults", arguments: wholePlans.map(\.seed))
-    func staysMendedUnderAllFaults(seed: UInt64) {
-        let result = SeedRun.result(of: SimulationPlan(seed: seed))
-        #expect(result.violation == nil, "seed \(seed): \(String(describing: result.violation))")
-    }
-
     @Test func `leases and schedules are played only with their own faults`() throws {
         let changes = PlanChanges(faults: [.resources, .turnover], clients: 0, placements: ["p1"], trouble: 3000)
         let events = SeedRun.result(of: try SimulationPlan(seed: 1).changed(by: changes)).events
         #expect(events[.accountCreated] == 0 && events[.secretRenewed] == 0)
-    }
-
-    /// Later faults would give these seeds another course than the one that showed the mistake.
-    private static func resultWithoutClusters(of seed: UInt64) -> SimulationResult {
-        var plan = SimulationPlan(seed: seed)
-        plan.faults.subtract([
-            .clusterRecords, .objects, .partners, .leases, .schedules, .largeGroups, .nonVoters, .caches,
-        ])
-        return SeedRun.result(of: plan)
+        #expect(events[.resourceConflict] > 0, "the seed no longer plays resources")
     }
 
     /// What each kind of reconfiguration must bring about.
@@ -280,6 +172,7 @@ struct SimulatedFederationTests {
         let elsewhere =
             Self.changes.flatMap(\.events) + DisasterTests.kinds.flatMap(\.events) + PartnershipTests.events
             + LineageTests.kinds.flatMap(\.events) + MissedMoveTests.events
+            + PinnedSeedTests.situations.flatMap(\.events).compactMap(RareEvent.init(name:))
         #expect(totals.events.missing.filter { !rarest.contains($0) && !elsewhere.contains($0) } == [])
     }
 
