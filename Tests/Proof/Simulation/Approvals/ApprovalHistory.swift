@@ -23,8 +23,8 @@ struct ApprovalHistory {
     var requesters: [[UInt8]: String] = [:]
     /// The latest time of a release since the rows were looked at; nil if there was none.
     var releasedAt: Int64?
-    /// Whether the latest load was refused, and had approvers for a placement without any.
-    var mayHaveRefusedApprovers = false
+    /// The protection before a refused load, until the rows are looked at or the next load comes.
+    var beforeRefusedLoad: Protection?
 }
 
 /// I41: where there are approvers, only an approved entry removes them, shortens the minimum audit retention, releases
@@ -36,10 +36,9 @@ extension SimulatedFederation {
         if case .backup(.restoration(let step)) = command.body {
             switch step {
             // A load that is refused keeps the items before the refused one.
-            case .load(let items, _):
-                let bringsApprovers = items.contains { if case .approvers = $0 { true } else { false } }
-                let hadNone = known.wraps.approvals.protection.take()?.hasApprovers == false
-                known.wraps.approvals.mayHaveRefusedApprovers = outcome.refusal != nil && bringsApprovers && hadNone
+            case .load:
+                let before = known.wraps.approvals.protection.take()
+                known.wraps.approvals.beforeRefusedLoad = outcome.refusal == nil ? nil : before
             case .abandon, .discard: if outcome.refusal == nil { known.wraps.approvals.protection = nil }
             default: break
             }
@@ -97,8 +96,9 @@ extension SimulatedFederation {
             releasedBefore: view.auditRetention.releasedBefore,
             caching: view.tenants.first { $0.name.rawValue == "acme" }?.caching.policy ?? .off)
         let releasedAt = known.wraps.approvals.releasedAt.take()
-        if exchange(&known.wraps.approvals.mayHaveRefusedApprovers, with: false), shown.hasApprovers {
-            events.note(.refusedLoadKeptApprovers)
+        // Approvers are a backup's last item, so a refused load never keeps them. The retention is in its first.
+        if let before = known.wraps.approvals.beforeRefusedLoad.take(), before.configured != shown.configured {
+            events.note(.refusedLoadKeptRetention)
         }
         defer { known.wraps.approvals.protection = shown }
         guard var expected = known.wraps.approvals.protection else {

@@ -46,6 +46,12 @@ struct Disaster {
     var interferences: [GroupID: Int] = [:]
     /// By group, the oldest first.
     var backups: [GroupID: [SimulatedBackup]] = [:]
+    /// Whether a group that has a backup gets no further one.
+    var areBackupsStopped = false
+    /// The groups in which a new epoch was begun to overtake a load.
+    var overtaken: Set<GroupID> = []
+    /// By group: the disks that a restore has named because its backup does not.
+    var laterHolders: [GroupID: [ReplicaID]] = [:]
 }
 
 /// A backup, whose shares are always at hand.

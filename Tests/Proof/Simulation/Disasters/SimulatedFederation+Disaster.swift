@@ -58,6 +58,7 @@ extension SimulatedFederation {
 
     private func strike() {
         if plan.faults.contains(.missedMoves), !advanceMissedMove() { return }
+        if plan.hasLaterHolders, !admitLaterHolder() { return }
         let lost = chooseLostNodes()
         guard plan.faults.contains(.missedMoves) || isSurvivable(lost) else { return }
         record(.fault, nil, "DISASTER: \(lost.map { "n\($0)" }.joined(separator: " ")) are lost")
@@ -94,6 +95,7 @@ extension SimulatedFederation {
         if plan.faults.contains(.missedMoves) { return chooseHoldersAfterMissedMove() }
         if plan.faults.contains(.missedRecoveries) { return chooseNodesThatMissRecovery() }
         if plan.hasLineages { return chooseMajority(of: target.voters) }
+        if plan.hasLaterHolders, !manager.work[1].nonVoters.isEmpty { return manager.work[1].holders.sorted() }
         let holders = plan.placements[random.draw(below: 2) * random.draw(below: plan.placements.count)].holders
         let losesAll =
             plan.faults.contains(.restores) && (!plan.faults.contains(.recoveries) || random.draw(below: 2) == 0)

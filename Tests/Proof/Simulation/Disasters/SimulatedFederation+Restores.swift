@@ -21,7 +21,8 @@ extension SimulatedFederation {
             let group = placement.group
             guard let leader = leader(of: group), let wrapper = wrapper(at: leader, group), wrapper.opensAllTenantKeys,
                 wrapper.view.featureLevel >= FeatureLevel.safeRestores, !wrapper.view.tenants.isEmpty,
-                checker.groups[group]?.mayLoseItsRows == false
+                checker.groups[group]?.mayLoseItsRows == false,
+                !disaster.areBackupsStopped || disaster.backups[group] == nil
             else { continue }
             let older = (disaster.backups[group] ?? []).suffix(Self.keptBackups - 1)
             do {
@@ -131,8 +132,10 @@ extension SimulatedFederation {
             }
             return .tenant(tenant)
         }
-        take(.load(entry, attempt: attempt), for: job, at: node) { [unowned self] _ in
-            load(items.dropFirst(count), of: backup, attempt: attempt, for: job, at: node)
+        perhapsOvertake(epoch, for: job, at: node) { [unowned self] in
+            take(.load(entry, attempt: attempt), for: job, at: node) { [unowned self] _ in
+                load(items.dropFirst(count), of: backup, attempt: attempt, for: job, at: node)
+            }
         }
     }
 
@@ -143,6 +146,7 @@ extension SimulatedFederation {
         let disks = state.disksAfterBackup(of: group, holders: view.holders, lifecycle: view.lifecycle)
         guard !disks.isEmpty else { return take(.finish(drawOpening(), attempt: attempt), for: job, at: node) }
         events.note(.laterHolderNamed)
+        disaster.laterHolders[job.group] = disks.map { ReplicaID($0.replica) }
         let items = disks.map { BackupItem.formerHolder(FormerHolder($0, oldestEpoch: EpochNumber(0))) }
         take(.load(items, attempt: attempt), for: job, at: node) { [unowned self] _ in
             take(.finish(drawOpening(), attempt: attempt), for: job, at: node)

@@ -144,7 +144,9 @@ extension SimulatedFederation {
         }
         if !known.isReceiptComplete {
             if plan.hasNonVoters { checkReceipt(of: version, named: name, key: known.key, in: group, history) }
-            guard history.view.receipt(for: version)?.goneFromStores != nil else { return }
+            guard history.view.receipt(for: version)?.goneFromStores != nil else {
+                return noteLaterHolders(thatOpen: known.key, in: group, history)
+            }
             known.isReceiptComplete = true
             events.note(.receiptCompleted)
         }

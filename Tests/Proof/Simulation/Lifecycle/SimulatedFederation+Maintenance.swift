@@ -80,6 +80,11 @@ extension SimulatedFederation {
 
     // MARK: Epoch keys
 
+    /// Begins an epoch that is not due.
+    func beginEpoch(at holder: SimulatedHolder) {
+        take(.begin(EpochNumber(holder.view.epochStatus.last.rawValue + 1)), at: holder) {}
+    }
+
     private func takeEpochStep(at holder: SimulatedHolder) {
         let due = EpochStep.due(
             in: holder.view, replica: holder.node.replica.rawValue, isLeader: holder.isLeader,

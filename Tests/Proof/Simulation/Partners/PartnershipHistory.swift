@@ -67,4 +67,8 @@ struct PartnershipHistory {
     var firstSeen: [Entry: UInt64] = [:]
     var tombstones: Set<Tombstone> = []
     var skipped: SkippedDays?
+    /// Whether the receipt of a version that the subscriber had has been complete.
+    var hasCompletedReceipt = false
+    /// Whether the fault `backlogs` has struck.
+    var hasHadBacklog = false
 }

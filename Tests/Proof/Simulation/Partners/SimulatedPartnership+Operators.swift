@@ -25,9 +25,10 @@ extension SimulatedPartnership {
     func operateOwner() {
         guard !owner.federation.target.isUpgrading, let holder = owner.anyHolder(by: random) else { return }
         if let body = preparation(in: holder.view) {
+            perhapsPileUpBacklog(before: body, at: holder)
             propose(body, as: "admin", at: holder, of: owner)
         } else if let body = isTroubled ? nextChange(at: holder) : nextRepair(in: holder.view), !isOverloaded(owner) {
-            owner.federation.request(body, of: owner.group, at: holder.node)
+            perhapsDelaying(body) { owner.federation.request(body, of: owner.group, at: holder.node) }
         }
     }
 

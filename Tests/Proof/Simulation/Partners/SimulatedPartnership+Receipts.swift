@@ -33,6 +33,7 @@ extension SimulatedPartnership {
                 continue
             }
             note(.partnerReceiptCompleted)
+            history.hasCompletedReceipt = true
             checkDisks(cannotOpen: identity, of: key.name, material: material.subscribers)
         }
     }

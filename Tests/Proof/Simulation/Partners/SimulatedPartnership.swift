@@ -48,6 +48,8 @@ final class SimulatedPartnership {
     /// By side: the end of its log when the last proposal that could unsettle the partners had arrived.
     private var backlogEnds: [String: UInt64] = [:]
     private var lastAttestedAt: UInt64 = 0
+    /// Whether the rows have looked settled after the faults, whatever was still on its way to them.
+    private var hasSeemedSettled = false
 
     /// Nil unless the plan has partners.
     init?(plan: SimulationPlan, keeping: Trace.Keeping) {
@@ -76,6 +78,7 @@ final class SimulatedPartnership {
         defer { for side in [owner, subscriber] { side.federation.end() } }
         for federation in running { federation.begin() }
         keepCalm()
+        if owner.federation.plan.faults.contains(.staleBackups) { putDisasterOffUntilWipe() }
         repeatUntilRest(every: 20..<120, by: streams[.partners]) { $0.operateOwner() }
         repeatUntilRest(every: 50..<250, by: streams[.partners]) { $0.operateSubscriber() }
         repeatUntilRest(every: 40..<100, by: streams[.partnerLink]) { $0.pull() }
@@ -97,7 +100,7 @@ final class SimulatedPartnership {
     /// Puts all faults off until the first copy exists. A publication takes so many entries that it seldom comes about
     /// among them. An upgrade is no such fault, because the publication waits for it.
     private func keepCalm() {
-        guard history.appliedLeases.isEmpty, now < Self.longestCalm else { return }
+        guard history.appliedLeases.isEmpty, !history.hasHadBacklog, now < Self.longestCalm else { return }
         let pause: UInt64 = 50_000_000
         for federation in [owner.federation, subscriber.federation] {
             if !federation.target.isUpgrading { federation.quietUntil = max(federation.quietUntil, now + 2 * pause) }
@@ -120,6 +123,9 @@ final class SimulatedPartnership {
 
     private func look() {
         checkBothSides()
+        if !isTroubled, !hasSeemedSettled, now > healingSince + Self.timeToCommit {
+            hasSeemedSettled = unsettled == nil
+        }
         // What operators have proposed during the faults may still be committed for a while.
         guard !isTroubled, now > max(healingSince + longestDelay, lastAttestedAt) + Self.timeToCommit else { return }
         guard [owner, subscriber].allSatisfy(hasAppliedBacklog), unsettled == nil else { return }
@@ -132,11 +138,11 @@ final class SimulatedPartnership {
 
     /// Counts the owner's entries that the partners would have missed if they had come to rest sooner.
     func noteIfLate(_ body: KeyCommand.Body) {
-        guard !isTroubled, now > healingSince + Self.timeToCommit else { return }
+        guard hasSeemedSettled, !isAtRest else { return }
         let isPastDelays = now > healingSince + longestDelay + Self.timeToCommit
         switch body {
         // With narrow limits the entry may have been late in the log, and not on the network.
-        case .lifecycle(.changeState) where !isPastDelays && owner.federation.plan.limits == SimulationPlan.Limits():
+        case _ where body.isDestruction && !isPastDelays && owner.federation.plan.limits == SimulationPlan.Limits():
             note(.destructionDelayedByNetwork)
         case .access(.setApprovers(let approvers)) where isPastDelays && !approvers.isEmpty:
             note(.approversLeftInBacklog)
@@ -219,7 +225,8 @@ extension SimulationPlan {
             subscriber.faults.remove(.turnover)
             subscriber.limits = Limits()
         }
-        let spared = choice("partners/spared-side").draw(below: 3)
+        if faults.contains(.backlogs) { owner.slowDownForBacklog() }
+        let spared = faults.contains(.staleBackups) ? 2 : choice("partners/spared-side").draw(below: 3)
         if spared == 1 { subscriber.faults.subtract(.disasters) }
         if spared == 2 { owner.faults.subtract(.disasters) }
         return (owner, subscriber)

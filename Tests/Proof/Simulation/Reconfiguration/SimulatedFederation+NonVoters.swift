@@ -12,6 +12,7 @@ extension SimulatedFederation {
     /// Before a disaster the non-voters are chosen once, because a recovered directory may lack the latest changes.
     func beginNonVoters() {
         guard plan.hasDisaster else { return operateNonVoters() }
+        guard !plan.hasLaterHolders else { return }
         for place in manager.work.indices.dropFirst() where place == 1 || random.draw(below: 2) == 0 {
             addNonVoters(to: place)
         }

@@ -86,6 +86,17 @@ extension SimulatedFederation {
         return leader.lastPosition(of: group).index.rawValue > status.applied.rawValue + 8
     }
 
+    // MARK: Disasters
+
+    /// Called for a destroyed version whose receipt is open.
+    func noteLaterHolders(thatOpen key: SymbolicKey, in group: GroupID, _ history: WrapHistory) {
+        for replica in disaster.laterHolders[group] ?? [] {
+            let store = epochKeys(of: replica, in: group, history) ?? [:]
+            guard store.values.contains(where: { history.leads(from: $0, to: key) }) else { continue }
+            events.note(.receiptAwaitedLaterHolder)
+        }
+    }
+
     // MARK: Topology
 
     func noteDelayOfMove(by unknown: [UnknownAddress]) {

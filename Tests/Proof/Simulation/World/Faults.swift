@@ -114,6 +114,24 @@ package struct Faults: OptionSet, Hashable, Sendable {
     /// One caller writes more than a placement has idempotency records for.
     package static let floods = Faults(rawValue: 1 << 62)
     package static let largeGroups: Faults = [.backgroundWork, .floods]
+
+    /// A leader is heard only by a paused follower, while the other voters elect the next one.
+    package static let strandedAppends = Faults(rawValue: 1 << 44)
+    /// With `restores`: a new epoch overtakes the first entry that loads a backup.
+    package static let overtakenLoads = Faults(rawValue: 1 << 46)
+    /// With `restores` and `nonVoters`: a non-voter joins after the last backup, and is lost with the voters.
+    package static let laterHolders = Faults(rawValue: 1 << 47)
+    /// With `partners` and `restores`: the subscriber is lost after a wipe, and its backups are from before that.
+    package static let staleBackups = Faults(rawValue: 1 << 49)
+    /// With `partners` and `longDelays`: every destruction that the owner's operators request is delayed.
+    package static let lateDestructions = Faults(rawValue: 1 << 50)
+    /// With `partners`: the trouble ends while the owner's first approvers are behind a long backlog.
+    package static let backlogs = Faults(rawValue: 1 << 52)
+    /// The faults that aim at a moment which chance seldom hits. No seed draws them, since each narrows its run.
+    package static let aimed: Faults = [
+        .strandedAppends, .overtakenLoads, .laterHolders, .staleBackups, .lateDestructions, .backlogs,
+    ]
+
     /// The faults of the network, the machines and the members. Each seed switches a share of them on.
     static let basic: Faults = [
         .loss, .duplication, .reordering, .longDelays, .oneWayCuts, .partitions, .clogging, .pauses, .crashes,
@@ -123,7 +141,7 @@ package struct Faults: OptionSet, Hashable, Sendable {
     /// The faults that strike in turns. The others last for the whole run, or keep times of their own.
     package static let striking: Faults = [
         .oneWayCuts, .partitions, .clogging, .pauses, .crashes, .writeCrashes, .diskFull, .wipes, .moves, .transfers,
-        .drains, .intrusions, .diskStalls, .bitRot, .forgetfulDisks, .mixedPrograms, .clockJumps,
+        .drains, .intrusions, .diskStalls, .bitRot, .forgetfulDisks, .mixedPrograms, .clockJumps, .strandedAppends,
     ]
     /// What partners switch off: other writers of resources.
     static let notWithPartners: Faults = [.resources, .clusterRecords, .objects, .leases, .schedules]
@@ -159,6 +177,8 @@ package struct Faults: OptionSet, Hashable, Sendable {
         (.backgroundWork, "background-work"), (.floods, "floods"),
         (.fencedRecoveries, "fenced-recoveries"), (.earlierDisks, "earlier-disks"),
         (.missedRecoveries, "missed-recoveries"), (.missedMoves, "missed-moves"),
+        (.strandedAppends, "stranded-appends"), (.overtakenLoads, "overtaken-loads"), (.laterHolders, "later-holders"),
+        (.staleBackups, "stale-backups"), (.lateDestructions, "late-destructions"), (.backlogs, "backlogs"),
     ]
 
     /// The name of a single fault.

@@ -28,6 +28,7 @@ extension SimulatedFederation {
         switch fault {
         case .oneWayCuts: cutOneWay(node, for: time, by: random)
         case .partitions: partition(for: time, by: random)
+        case .strandedAppends: strandAppends(by: random)
         case .clogging: clog(by: random)
         case .pauses: pause(node, for: time)
         case .crashes: injectCrash(node, restartAfter: time, by: random)
@@ -95,6 +96,21 @@ extension SimulatedFederation {
         }
         record(.fault, nil, "partition: \(Self.names(nodes.filter { sides[$0.number - 1] })) apart from the others")
         schedule(at: now + time) { [ways] in self.mend(ways) }
+    }
+
+    /// The paused follower gets the entries of both leaders in one turn. It takes five voters to elect without the two.
+    private func strandAppends(by random: RandomStream) {
+        let group = plan.placements[random.draw(below: plan.placements.count)].group
+        guard network.isOpen(now), nodes.allSatisfy({ $0.condition == .running }), let leader = runningLeader(of: group)
+        else { return }
+        let followers = manager.desired(group).filter { $0 != leader.number }
+        guard followers.count >= 4, let paused = random.choose(1, of: followers).first else { return }
+        let ways = followers.filter { $0 != paused }.map { (from: leader.number, to: $0) }
+        let time = random.milliseconds(2000..<4000)
+        record(.fault, leader, about: group, "is heard only by n\(paused)")
+        for way in ways { network.cut(way.from, way.to) }
+        pause(node(paused), for: time)
+        schedule(at: now + time) { self.mend(ways) }
     }
 
     func mend(_ ways: [(from: Int, to: Int)]) {

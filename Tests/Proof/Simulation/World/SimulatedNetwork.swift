@@ -10,6 +10,8 @@ struct SimulatedNetwork {
     private var unknown: [Bool]
     /// By sender and receiver: whether a disaster has parted them. The end of the trouble does not mend that.
     private var severed: [Bool]
+    /// Whether long delays, while they are on, hit every message.
+    var delaysEveryMessage = false
     private let size: Int
     private let latency: RandomStream
     private let loss: RandomStream
@@ -65,7 +67,7 @@ struct SimulatedNetwork {
         for copy in 0..<copies {
             let random = copy == 0 ? latency : duplication
             var delay = distance / 2 + UInt64(random.draw(below: Int(distance) + 1))
-            if faults.contains(.longDelays), longDelays.draw(below: 60) == 0 {
+            if faults.contains(.longDelays), delaysEveryMessage || longDelays.draw(below: 60) == 0 {
                 delay += longDelays.milliseconds(0..<10_000)
             }
             var time = max(now, cloggedUntil[from]) + delay

@@ -79,6 +79,8 @@ package struct SimulationPlan: Hashable, Sendable {
 
     var hasNonVoters: Bool { faults.contains(.nonVoters) && isReconfigured }
 
+    var hasLaterHolders: Bool { faults.isSuperset(of: [.laterHolders, .restores, .nonVoters]) }
+
     /// The nodes, and those that may be added.
     var machines: Int { nodes + (faults.contains(.nodeChanges) ? 3 : 0) }
 

@@ -171,8 +171,8 @@ package enum RareEvent: Int, Hashable, Sendable, CaseIterable {
     case rowsAskedOfDeadStore, digestAskedOfDeadStore, onlyReplicaAwaitedNewDisk
     case emptyDiskLetIn, emptyDiskTurnedAwayByMeeting, twoFormerHoldersLackedEpoch
     case moveAwaitedAddresses, moveAwaitedLeavingNode, lossAwaitedAddresses, cloudKeptForDemotedVoter
-    case refusedLoadKeptApprovers, sparedSecretRemovedByRival, abandonedWrapNotRepeated, retryAwaitedTenantKey
-    case laterHolderNamed, stopAwaitedBacklog, renewalAwaitedBacklog
+    case refusedLoadKeptRetention, sparedSecretRemovedByRival, abandonedWrapNotRepeated, retryAwaitedTenantKey
+    case laterHolderNamed, receiptAwaitedLaterHolder, stopAwaitedBacklog, renewalAwaitedBacklog
     case keptReplicaShowedLead, diskOfForgottenMoveDestroyed, forbiddenPartnerRowLost
     case destructionDelayedByNetwork, approversLeftInBacklog, attestedReceiptReopened
     case historyOrdered, historyUnknown

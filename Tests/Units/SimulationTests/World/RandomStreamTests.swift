@@ -18,7 +18,7 @@ struct RandomStreamTests {
 
     @Test func `some seed has each fault that needs no name`() {
         let drawn = (1...1000).reduce(into: Faults()) { $0.formUnion(SimulationPlan(seed: $1).faults) }
-        #expect(Faults.names.filter { !drawn.contains($0.fault) }.map(\.name) == Faults.scripted.list)
+        #expect(Faults.names.filter { !drawn.contains($0.fault) }.map(\.name) == Faults.scripted.union(.aimed).list)
     }
 
     @Test func `no stream depends on another one`() {

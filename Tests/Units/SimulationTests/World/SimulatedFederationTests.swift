@@ -159,7 +159,7 @@ struct SimulatedFederationTests {
     @Test("With all faults together every rare event happens within few seeds") func rareEvents() {
         let everything = Faults.names.reduce(into: Faults()) { $0.insert($1.fault) }
             .subtracting([.reconfigurations, .disasters, .partners, .leases, .schedules, .largeGroups, .caches])
-            .subtracting(.scripted)
+            .subtracting([.scripted, .aimed])
         var totals = SimulationTotals()
         for seed: UInt64 in 1...30 { totals.add(SeedRun.result(of: seed, faults: everything)) }
         // Among all faults a leader seldom lives long enough to find its disk slow.
