@@ -173,8 +173,9 @@ test: deps-test quick-tests ## build quickly and run the tests (FILTER=regular-e
 	@$(TOOL) test_runner --build $(QUICK) $(if $(value FILTER),--filter '$(subst ','\'',$(value FILTER))',--overlap --python-files 2)
 
 # Each part installs what it needs when it is due. A misspelt DRY_RUN must not start a run of an hour.
-VERIFY = $(TOOL) verify $(if $(STEPS),--only '$(STEPS)') $(if $(JOBS),--jobs '$(JOBS)') \
-	$(if $(value PARTS),--parts '$(subst ','\'',$(value PARTS))') \
+VERIFY = $(if $(value FILTER),$(error FILTER belongs to 'make test'; choose parts with PARTS))$(TOOL) verify \
+	$(if $(STEPS),--only '$(STEPS)') $(if $(JOBS),--jobs '$(JOBS)') \
+	$(if $(value PARTS),--parts='$(subst ','\'',$(value PARTS))') \
 	$(if $(filter yes,$(DRY_RUN)),--dry-run,$(if $(filter no,$(DRY_RUN)),,$(error DRY_RUN is '$(DRY_RUN)'; use yes or no)))
 
 verify: ## as root: run the checks whose inputs have changed, on the optimized build (DRY_RUN=yes only says which, and why)

@@ -55,7 +55,8 @@ def test_the_next_run_begins_with_the_seeds_that_were_interrupted(project: Proje
 
 def test_what_the_end_of_the_time_breaks_off_is_no_finding(project: Project) -> None:
     project.answer("claviger-sim run", WAIT)
-    assert explore(project, "seeds", minutes="0.02") == 0
+    assert explore(project, "seeds", minutes="0.02") == 1
+    assert "give it more MINUTES" in project.output
     assert "tried 0 seeds; 0 findings" in project.output
 
 

@@ -21,6 +21,10 @@ def test_it(): subprocess.run("setsid -w unshare --mount env -i cat topology/thr
     "command": "import os\ndef test_it(): assert os.system(os.environ['CLAVIGER_BIN'] + '/claviger up') == 0",
     "listing": "import os\ndef test_it(): assert os.listdir('monitoring')",
     "link": "from pathlib import Path\ndef test_it(): assert Path('docs/map.png').exists()",
+    "early": "import os\nFOUND = os.access('docs/early.md', os.R_OK)\ndef test_it(): assert not FOUND",
+    "tried": "import pytest\ndef test_it(): pytest.raises(FileNotFoundError, open, 'docs/tried.md')",
+    "names": "import glob\ndef test_it(): assert glob.glob('Tests/EndToEnd/test_*.py')",
+    "clean": "import os\ndef test_it(): assert not os.path.exists('docs/.page.swp') and not os.path.exists('empty')",
     "judge": "def test_it(): assert open('../shared/judges/judge.py').read()",
     "scan": "from pathlib import Path\ndef test_it(): assert [it.read_text() for it in Path('examples').glob('*.py')]",
 }
@@ -41,8 +45,10 @@ def fill(project: Project) -> Project:
     for path in (
         *("Tests/EndToEnd/helper.py", "topology/three.yaml", "monitoring/alerts.yaml", "docs/map.png"),
         *("docs/other.md", "examples/one.py", "../shared/judges/judge.py", "LICENSE", "Package.resolved"),
+        "docs/.page.swp",
     ):
         project.write(path, "# one")
+    (project.root / "empty").mkdir()
     project.write(INTEGRATION, "struct A {\n    @Test func a() { Used.help() }\n}")
     project.write("Sources/IntegrationTests/Used.swift", "struct Used {\n    @Test func b() {}\n}")
     project.write("Sources/IntegrationTests/Other.swift", "struct Other {\n    @Test func c() {}\n}")
@@ -79,13 +85,17 @@ def replaced(file: Path, text: str | None) -> Iterator[None]:
         ("docs/map.png", set()),
         ("LICENSE", set()),
         ("Tests/EndToEnd/helper.py", python("guide")),
-        ("Tests/EndToEnd/new_helper.py", set()),
+        ("Tests/EndToEnd/hmac.py", PYTHON),
+        ("Tests/EndToEnd/__init__.py", PYTHON),
+        ("docs/early.md", python("early")),
+        ("docs/tried.md", python("tried")),
         ("Tests/EndToEnd/test_guide.py", python("guide")),
-        ("Tests/EndToEnd/test_new.py", python("new")),
+        ("Tests/EndToEnd/test_new.py", python("new") | python("names")),
         ("Tests/EndToEnd/conftest.py", PYTHON),
         ("topology/three.yaml", python("child") | {BUGS}),
         ("monitoring/alerts.yaml", set()),
-        ("monitoring/new.yaml", python("listing")),
+        ("monitoring/new.md", python("listing")),
+        ("topology/new.yaml", EVERYTHING),
         ("examples/two.py", python("scan")),
         ("../shared/judges/judge.py", python("judge")),
         ("chaos/restore.yaml", {CHAOS}),
@@ -124,6 +134,20 @@ def test_a_removed_file_makes_due_what_has_only_looked_for_it(proved: Project) -
     with replaced(proved.root / "docs/map.png", None):
         assert proved.due(STEPS, *PARTS) == python("link")
     assert "because docs/map.png is gone" in proved.output
+
+
+def test_a_link_or_a_new_mode_counts_for_everything(proved: Project) -> None:
+    link, page = proved.root / "docs/link.md", proved.root / "docs/other.md"
+    link.symlink_to("page.md")
+    try:
+        assert proved.due(STEPS, *PARTS) == EVERYTHING
+    finally:
+        link.unlink()
+    page.chmod(0o755)
+    try:
+        assert proved.due(STEPS, *PARTS) == EVERYTHING
+    finally:
+        page.chmod(0o644)
 
 
 def test_the_flags_of_a_target_count_for_what_is_built_from_it(proved: Project) -> None:

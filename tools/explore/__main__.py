@@ -53,7 +53,10 @@ def _explore(arguments: argparse.Namespace) -> int:
     print(f"explore: tried {tried}; {len(progress.findings)} findings are open")
     if supervisor.stop_signal:
         return 128 + supervisor.stop_signal
-    return int(bool(progress.findings or expedition.obstacles))
+    has_done_nothing = expedition.was_broken_off and not expedition.tried.total()
+    if has_done_nothing:
+        print("explore: the time was up before anything was finished; give it more MINUTES")
+    return int(bool(progress.findings or expedition.obstacles or has_done_nothing))
 
 
 def main() -> int:

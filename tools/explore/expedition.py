@@ -37,6 +37,7 @@ class Expedition:
         }
         self._built: set[str] = set()
         self.tried: Counter[str] = Counter({explorer.unit: 0 for explorer in self._explorers.values()})
+        self.was_broken_off = False
         # This says by kind why it could not go on.
         self.obstacles: dict[str, str] = {}
 
@@ -57,6 +58,7 @@ class Expedition:
                 self.obstacles[kind] = str(failure)
                 kinds.remove(kind)
             except Interrupted:
+                self.was_broken_off = True
                 return
             finally:
                 progress.seconds[kind] += time.monotonic() - began

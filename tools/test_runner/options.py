@@ -29,7 +29,10 @@ def regular_expression(text: str) -> str:
 
 
 def time_limit(text: str) -> float:
-    value = float(text)
+    try:
+        value = float(text)
+    except ValueError:
+        value = math.nan
     if not 0 < value < math.inf:
         raise argparse.ArgumentTypeError(f"'{text}' is no time limit; give a number above 0")
     return value

@@ -58,7 +58,9 @@ def _chosen_steps(arguments: argparse.Namespace, survey: Survey) -> Sequence[Ste
         steps = [narrowed(step, arguments.parts) for step in steps]
         steps = [step for step in steps if survey.parts_of(step)]
     if not steps:
-        raise Refused(f"no part matches '{arguments.parts}'; name a test file, a Swift target or a scenario")
+        raise Refused(
+            f"no part matches '{arguments.parts}' in the chosen steps; name a test file, a Swift target or a scenario"
+        )
     return steps
 
 

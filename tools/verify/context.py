@@ -76,7 +76,10 @@ class Context:
 
     @property
     def lookups(self) -> Path:
-        """A command can append to this file the paths whose existence it asks for, each followed by a zero byte."""
+        """A command can append to this file the paths that it looks for, each followed by a zero byte.
+
+        A path that ends in `/.` stands for all names in that folder.
+        """
         return self.scratch / "lookups"
 
     def run(

@@ -5,7 +5,7 @@ import re
 from collections.abc import Collection, Iterable
 
 from verify.folders import BUILD
-from verify.inputs import Input, Inputs, Kind
+from verify.inputs import ABSENT, PYTHON_TEST, Input, Inputs, Kind
 from verify.part import Part
 from verify.tree import RESOLVED, SHARED
 
@@ -30,8 +30,10 @@ def of_every_part(inputs: Inputs) -> set[Input]:
     """A file that no rule knows counts for everything."""
     compiled = {name for target in inputs.package.targets.values() for name in inputs.below(target.folder)}
     unknown = [name for name in inputs.tree if name not in compiled and not _KNOWN.fullmatch(name)]
+    shapes = [Input(Kind.SHAPE, folder) for folder in inputs.folders if not folder.startswith("..")]
     return {
         Input(Kind.PATH, SHARED),
+        *(shape for shape in shapes if inputs.value(shape) != ABSENT),
         *(Input(Kind.FILE, name) for name in [_RULES, *unknown]),
         *(Input(Kind.VARIABLE, name) for name in _VARIABLES),
     }
@@ -52,7 +54,7 @@ def of_whole_tree(inputs: Inputs) -> set[Input]:
 def observed(part: Part, opened: Collection[str], looked_up: Iterable[str], inputs: Inputs) -> set[Input]:
     """Returns the inputs for the paths that a part has opened, and for those whose existence it has asked for."""
     sources = {_COMPILED_PYTHON.sub(r"\1\2.py", path) for path in opened}
-    found = {Input(Kind.PATH, path) for path in looked_up if not _is_generated(path)}
+    found = {_lookup(path) for path in looked_up if not _is_generated(path)}
     for path in sources:
         if path.startswith(f"{BUILD}/"):
             found |= _built_from(_targets_of(path.removeprefix(f"{BUILD}/"), part, inputs), inputs)
@@ -65,14 +67,19 @@ def observed(part: Part, opened: Collection[str], looked_up: Iterable[str], inpu
     return found
 
 
+def _lookup(path: str) -> Input:
+    folder, name = os.path.split(path)
+    return Input(Kind.FOLDER, folder) if name == "." else Input(Kind.PATH, path)
+
+
 def _is_generated(path: str) -> bool:
     return not {".build", ".git", "__pycache__"}.isdisjoint(path.split("/"))
 
 
 def _listing(folder: str, opened: Collection[str], inputs: Inputs) -> Input:
-    """A part that has read all Python files of a folder would also read a new one. Any other has only imported."""
-    modules = [os.path.join(folder, name) for name in inputs.folders[folder] if name.endswith(".py")]
-    has_read_all = all(module in opened for module in modules)
+    """A part that has read all test files of a folder would also read a new one."""
+    tests = [os.path.join(folder, name) for name in inputs.folders[folder] if PYTHON_TEST.fullmatch(name)]
+    has_read_all = len(tests) > 1 and all(test in opened for test in tests)
     return Input(Kind.FOLDER if has_read_all else Kind.IMPORT_FOLDER, folder)
 
 

@@ -8,6 +8,7 @@ import ctypes
 import fcntl
 import os
 import socket
+import stat
 import struct
 from collections.abc import Iterator, Sequence
 from pathlib import Path
@@ -47,14 +48,19 @@ def leave_network() -> None:
 class Watch:
     """What is written to a watched folder is lost at the end, except in `writable`."""
 
-    def __init__(self, project: Path, writable: Path, others: Sequence[Path], layers: Path) -> None:
-        """The paths are absolute. `writable` is not watched, but `others` may be inside it. `layers` is empty."""
+    def __init__(
+        self, project: Path, hidden: Sequence[str], writable: Path, others: Sequence[Path], layers: Path
+    ) -> None:
+        """`hidden` has paths from the project's folder that shall seem absent. The other paths are absolute.
+
+        `writable` is not watched, but `others` may be inside it. `layers` is empty.
+        """
         _checked("a mount namespace", _libc.unshare(_CLONE_NEWNS))
         _mount("none", Path("/"), flags=_MS_REC | _MS_SLAVE)
         _mount("tmpfs", layers, kind="tmpfs")
         self._writable = writable
         uncovered = os.open(writable, os.O_PATH)
-        self._events = {project: _cover(project, layers / "project")}
+        self._events = {project: _cover(project, layers / "project", hidden)}
         _mount(f"/proc/self/fd/{uncovered}", writable, flags=_MS_BIND | _MS_REC)
         os.close(uncovered)
         self._events |= {folder: _cover(folder, layers / str(number)) for number, folder in enumerate(others)}
@@ -80,11 +86,15 @@ class Watch:
             yield from (os.path.join(folder, name) for name in folders + files)
 
 
-def _cover(folder: Path, layer: Path) -> int:
+def _cover(folder: Path, layer: Path, hidden: Sequence[str] = ()) -> int:
     """Returns the descriptor from which the openings in the folder can be read."""
     layers = {"lowerdir": folder, "upperdir": layer, "workdir": layer.with_suffix(".work")}
     layers["upperdir"].mkdir(mode=folder.stat().st_mode)
     layers["workdir"].mkdir()
+    for path in hidden:
+        (layer / path).parent.mkdir(parents=True, exist_ok=True)
+        # In the upper layer, the device 0 says that a name was removed.
+        os.mknod(layer / path, stat.S_IFCHR, device=0)
     # Descriptors stand for the paths, because a comma or a colon in a path would end its option.
     descriptors = {option: os.open(path, os.O_PATH) for option, path in layers.items()}
     options = ",".join(f"{option}=/proc/self/fd/{descriptor}" for option, descriptor in descriptors.items())

@@ -19,7 +19,7 @@ from verify.schedule import Capacity, in_order, next_to_start
 from verify.steps import BUILD_PART
 from verify.survey import Survey
 from verify.table import in_words, table
-from verify.tree import SHARED, commit, read_tree
+from verify.tree import SHARED, commit, not_in_tree, read_tree
 from verify.worker import Order, Outcome, do_nothing
 from verify.workers import Worker
 
@@ -89,6 +89,7 @@ class Proof:
                 self._finish(each)
 
     def _start(self, part: Part) -> _Running:
+        inputs = self._look()
         is_isolated = self._can_isolate and part.is_watched
         order = Order(
             check=part.check,
@@ -98,12 +99,12 @@ class Proof:
             niceness=LOW_PRIORITY if part.pace is Pace.COMPUTING else 0,
             has_own_network=is_isolated and not part.needs_internet,
             watched=(Path(SHARED),) if is_isolated else None,
+            hidden=tuple(not_in_tree(Path.cwd(), inputs.tree)),
         )
         if part.pace is Pace.ALONE:
             print(f"   {part.name} runs alone, with the log in {order.log}", flush=True)
         self.notes[part.name] = "begun and not finished"
         self._write_table()
-        inputs = self._look()
         return _Running(part, Worker(order), inputs)
 
     def _finish(self, running: _Running) -> None:

@@ -1,8 +1,11 @@
-"""Is loaded into pytest, where it notes the paths whose existence tests ask for. The kernel reports only openings."""
+"""Is loaded into pytest, where it notes the paths that tests look for. The kernel reports only what is opened."""
 
 from __future__ import annotations
 
 import os
+import sys
+from collections.abc import Callable
+from functools import cache
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
@@ -16,18 +19,41 @@ def pytest_addoption(parser: pytest.Parser) -> None:
     parser.addoption("--lookups", help="the file for the paths")
 
 
-def pytest_collection_finish() -> None:
-    """Before this, pytest itself looks at every neighbour of the test's file."""
-    plain = os.stat
+def pytest_collectstart(collector: pytest.Collector) -> None:
+    # Before it loads the test's file, pytest itself looks at every neighbour of that file.
+    if collector.path.suffix == ".py":
+        _begin()
 
-    def noting(path: Any, **options: Any) -> os.stat_result:
-        if not isinstance(path, int) and options.get("dir_fd") is None:
-            _paths.add(os.fsencode(os.path.abspath(path)))
-        return plain(path, **options)
 
-    for abilities in (os.supports_fd, os.supports_dir_fd, os.supports_follow_symlinks):
-        abilities.add(noting)
-    os.stat = noting
+@cache
+def _begin() -> None:
+    sys.addaudithook(_note_event)
+    for name in ("stat", "lstat", "access"):
+        setattr(os, name, _noting(getattr(os, name)))
+
+
+def _note(path: object, ending: bytes = b"") -> None:
+    if isinstance(path, str | bytes | os.PathLike):
+        _paths.add(os.fsencode(os.path.abspath(path)) + ending)
+
+
+def _note_event(event: str, arguments: tuple[Any, ...]) -> None:
+    if event == "open":
+        _note(arguments[0])
+    elif event in ("os.listdir", "os.scandir") and "importlib" not in sys._getframe(1).f_code.co_filename:
+        _note(arguments[0] or ".", ending=b"/.")
+
+
+def _noting(plain: Callable[..., Any]) -> Callable[..., Any]:
+    def noting(path: Any, *arguments: Any, **options: Any) -> Any:
+        if options.get("dir_fd") is None:
+            _note(path)
+        return plain(path, *arguments, **options)
+
+    for abilities in (os.supports_fd, os.supports_dir_fd, os.supports_follow_symlinks, os.supports_effective_ids):
+        if plain in abilities:
+            abilities.add(noting)
+    return noting
 
 
 def pytest_unconfigure(config: pytest.Config) -> None:

@@ -30,7 +30,7 @@ def judge(part: Part, declared: Collection[Input], records: Sequence[Record], in
         return Standing(None, "it has not run yet")
     holding = [record for record in records if not changes(part, declared, record, inputs)]
     if not holding:
-        found = changes(part, declared, records[0], inputs)
+        found = min((changes(part, declared, record, inputs) for record in records), key=len)
         further = len(found) - _NAMED_CHANGES
         return Standing(None, ", ".join(found[:_NAMED_CHANGES]) + (f", and {further} more" if further > 0 else ""))
     if not holding[0].has_passed:

@@ -7,7 +7,7 @@ from pathlib import Path
 
 from test_runner import stages
 from verify import tests
-from verify.inputs import Input, Inputs, Kind
+from verify.inputs import PYTHON_TEST, Input, Inputs, Kind
 from verify.part import Pace, Part
 from verify.swift_files import files_used_by, has_tests
 
@@ -31,7 +31,6 @@ _NEEDS = {
     "kmip-clients": (*_RELEASES, "deps-kmip"),
     "databases": (*_RELEASES, "deps-databases"),
 }
-_PYTHON_TESTS = re.compile(r"(?:.*/)?(?:test_[^/]*|[^/]*_test)\.py")
 _TIMED_FILE = re.compile(r"^pytestmark = .*\bmark\.timed\b", re.MULTILINE)
 
 
@@ -76,7 +75,7 @@ def _swift_files(target: str, inputs: Inputs) -> Iterator[tuple[Part, tuple[str,
 
 
 def _python_parts(inputs: Inputs) -> Iterator[tuple[Part, tuple[str, ...]]]:
-    for file in filter(_PYTHON_TESTS.fullmatch, inputs.tree):
+    for file in (file for file in inputs.tree if PYTHON_TEST.fullmatch(file.rpartition("/")[2])):
         stage = stages.stage_of_python_file(file)
         if stage is None:
             continue

@@ -5,6 +5,7 @@ import hashlib
 import json
 import os
 import subprocess
+import tempfile
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
 from pathlib import Path
@@ -88,9 +89,10 @@ def _swift(*arguments: str) -> str:
     # SwiftPM prints some lists in the order of a set.
     environment["SWIFT_DETERMINISTIC_HASHING"] = "1"
     try:
-        done = subprocess.run(
-            ["swift", *arguments], env=environment, capture_output=True, text=True, check=False, start_new_session=True
-        )
+        # The toolchain leaves a temporary folder behind at each call.
+        with tempfile.TemporaryDirectory(prefix="claviger-swift-") as environment["TMPDIR"]:
+            command = ["swift", *arguments]
+            done = subprocess.run(command, env=environment, capture_output=True, text=True, start_new_session=True)
     except OSError as error:
         raise Refused(f"swift cannot be started: {error.strerror}; install Swift 6.3 or later") from error
     if done.returncode != 0:

@@ -13,10 +13,13 @@ from pathlib import Path
 SHARED = "../shared"
 # Git ignores this file, but it names the versions of the packages that are built.
 RESOLVED = "Package.resolved"
+PLAIN = "file"
 
 
 @dataclass(frozen=True)
 class File:
+    # A link has its target here.
+    kind: str
     # The digest is of the kind and the content only, so a commit or a rebase leaves it as it is.
     digest: str
     # The stamp also changes when the file was edited and then put back.
@@ -37,7 +40,7 @@ def read_tree(root: Path, earlier: Tree | None = None) -> Tree:
             status = os.lstat(path)
             known = earlier.get(name) if earlier else None
             is_same = known is not None and known.stamp == status.st_ctime_ns
-            files[name] = known if known and is_same else File(_digest(path, status.st_mode), status.st_ctime_ns)
+            files[name] = known if known and is_same else _read_file(path, status)
         except (FileNotFoundError, NotADirectoryError):
             # Git lists a deleted file until the deletion is staged.
             continue
@@ -52,14 +55,27 @@ def commit(root: Path) -> str:
     return head.strip() if is_committed else f"{head.strip()}+uncommitted"
 
 
-def _digest(path: str, mode: int) -> str:
-    if stat.S_ISLNK(mode):
-        content = b"link " + os.fsencode(os.readlink(path))
-    elif stat.S_ISREG(mode):
-        content = (b"program " if mode & stat.S_IXUSR else b"file ") + Path(path).read_bytes()
+def not_in_tree(root: Path, tree: Tree) -> list[str]:
+    """Returns the ignored files and the empty folders, which a clean clone would not have. Caches are left out."""
+    folders = {""} | {parent for name in {os.path.dirname(name) for name in tree} for parent in _and_above(name)}
+    inside = [folder for folder in folders if not folder.startswith("..") and (root / folder).is_dir()]
+    entries = [os.path.join(folder, name) for folder in inside for name in os.listdir(root / folder)]
+    strangers = [path for path in entries if path not in tree and path not in folders]
+    return [path for path in strangers if path not in (".build", ".git") and os.path.basename(path) != "__pycache__"]
+
+
+def _and_above(folder: str) -> Iterator[str]:
+    while folder:
+        yield folder
+        folder = os.path.dirname(folder)
+
+
+def _read_file(path: str, status: os.stat_result) -> File:
+    if stat.S_ISREG(status.st_mode):
+        kind, content = "program" if status.st_mode & stat.S_IXUSR else PLAIN, Path(path).read_bytes()
     else:
-        content = b"other"
-    return hashlib.sha256(content).hexdigest()[:32]
+        kind, content = f"link to {os.readlink(path)}" if stat.S_ISLNK(status.st_mode) else "other", b""
+    return File(kind, hashlib.sha256(os.fsencode(f"{kind} ") + content).hexdigest()[:32], status.st_ctime_ns)
 
 
 def _git(root: Path, *arguments: str) -> str | None:

@@ -6,7 +6,7 @@ import resource
 import sys
 import time
 import traceback
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Iterable, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 
@@ -29,6 +29,8 @@ class Order:
     has_own_network: bool = False
     # With these folders beside the project, the part is watched.
     watched: tuple[Path, ...] | None = None
+    # A watched part does not see these paths of the project.
+    hidden: tuple[str, ...] = ()
 
 
 @dataclass(frozen=True)
@@ -56,7 +58,7 @@ def carry_out(folder: Path) -> None:
     os.nice(order.niceness)
     if order.has_own_network:
         isolation.leave_network()
-    watch = None if order.watched is None else _watch(order.watched, folder / "layers")
+    watch = None if order.watched is None else _watch(order.watched, order.hidden, folder / "layers")
 
     began = time.monotonic()
     try:
@@ -64,23 +66,23 @@ def carry_out(folder: Path) -> None:
     except Interrupted:
         return
     usage = resource.getrusage(resource.RUSAGE_CHILDREN)
-    # This process has loaded its own modules before the watch began.
+    # This process has searched and loaded its own modules before the watch began.
     modules = [getattr(module, "__file__", None) or "" for module in list(sys.modules.values())]
     outcome = Outcome(
         has_passed=has_passed,
         figure=figure,
         seconds=time.monotonic() - began,
         cpu_seconds=usage.ru_utime + usage.ru_stime + time.process_time(),
-        opened=_in_project([*modules, *(watch.opened() if watch else ())], order.watched or ()),
+        opened=_in_project([*sys.path, *modules, *(watch.opened() if watch else ())], order.watched or ()),
         looked_up=_in_project(os.fsdecode(context.lookups.read_bytes()).split("\0"), order.watched or ()),
     )
     (folder / OUTCOME).write_bytes(pickle.dumps(outcome))
 
 
-def _watch(others: Iterable[Path], layers: Path) -> isolation.Watch:
+def _watch(others: Iterable[Path], hidden: Sequence[str], layers: Path) -> isolation.Watch:
     layers.mkdir()
     existing = [folder.resolve() for folder in (BUILD, *others) if folder.is_dir()]
-    return isolation.Watch(Path.cwd(), writable=Path(".build").resolve(), others=existing, layers=layers)
+    return isolation.Watch(Path.cwd(), hidden, writable=Path(".build").resolve(), others=existing, layers=layers)
 
 
 def _attempt(order: Order, context: Context) -> tuple[bool, Figure]:
