@@ -73,10 +73,19 @@ package enum EpochStep: Hashable, Sendable {
             steps.append(.propose(.retireEpoch(oldest.number)))
         }
         let last = view.epochStatus.last.rawValue
-        if last < .max, needed.isEmpty || needed.count == 1 && isOver(needed[0], of: epochs, in: view, now: now) {
-            steps.append(.begin(EpochNumber(last + 1)))
-        }
+        let isDue = needed.isEmpty || needed.count == 1 && isOver(needed[0], of: epochs, in: view, now: now)
+        let isLost = needed.last.map { lacking.contains($0.number) && isLostUnused($0, in: view) } ?? false
+        if last < .max, isDue || isLost { steps.append(.begin(EpochNumber(last + 1))) }
         return steps
+    }
+
+    /// Whether the epoch is active, wraps nothing, and no assigned holder has its key. A recovery can leave such an
+    /// epoch, and no replica gets a vote until another one supersedes it.
+    private static func isLostUnused(_ epoch: Epoch, in view: KeyView) -> Bool {
+        guard view.featureLevel >= FeatureLevel.keyLifecycle, epoch.state == .active, epoch.tenantKeys == 0,
+            let assignment = view.placement?.assignment
+        else { return false }
+        return (assignment.replicas + assignment.nonVoters).allSatisfy(epoch.isMissing(at:))
     }
 
     /// Most epochs that wait for an absent voter. Further ones would only fill the others' stores.
