@@ -229,7 +229,7 @@ extension SimulatedPartnership {
         return nil
     }
 
-    private func lag(of subscription: Subscription, with copy: Key?, behind key: Key) -> String? {
+    func lag(of subscription: Subscription, with copy: Key?, behind key: Key) -> String? {
         guard let publication = key.publication(to: subscriber.name), subscription.key ?? key.id == key.id else {
             return nil
         }

@@ -158,12 +158,28 @@ extension SimulatedPartnership {
     // MARK: The subscriber
 
     func operateSubscriber() {
-        guard isTroubled, let holder = subscriber.anyHolder(by: random),
-            let body = nextSubscriberRequest(in: holder.view)
-        else {
+        guard isTroubled else { return removeDivergedCopy() }
+        guard let holder = subscriber.anyHolder(by: random), let body = nextSubscriberRequest(in: holder.view) else {
             return
         }
         propose(body, as: "admin", at: holder, of: subscriber)
+    }
+
+    /// A diverged copy can have other material under the number of a version that the owner has destroyed. Its reports
+    /// name only the number, so they void every attestation until the subscriber removes the copy.
+    private func removeDivergedCopy() {
+        guard isLongAfterFaults(at: owner), let ownerView = owner.view, let view = subscriber.view else { return }
+        for key in sharedKeys(in: ownerView) {
+            for subscription in view.subscriptions where subscription.source == key.name && subscription.hasDiverged {
+                // The removal must not hide a copy that fails to follow its owner.
+                guard let copy = view.subscription(named: subscription.name)?.copy,
+                    key.awaitsWipeOfOtherMaterial(in: copy), lag(of: subscription, with: copy, behind: key) == nil,
+                    let holder = subscriber.anyHolder(by: random)
+                else { continue }
+                let removal = PublicationCommand.unsubscribe(subscription.name, evenIfUsed: true, reportsWipe: true)
+                propose(.publication(removal), as: "admin", at: holder, of: subscriber)
+            }
+        }
     }
 
     private func nextSubscriberRequest(in view: KeyView) -> KeyCommand.Body? {
@@ -214,8 +230,20 @@ extension SimulatedPartnership {
 }
 
 extension Key {
+    /// Whether a receipt is open for a version under whose number the copy has the material of a lost history.
+    fileprivate func awaitsWipeOfOtherMaterial(in copy: Key) -> Bool {
+        copy.id == id
+            && zip(versions, copy.versions).contains { own, copied in
+                own.hasOpenPartnerWipe && copied.wrapped != nil && copied.createdAt != own.createdAt
+            }
+    }
+
     /// Whether a partner has not reported that a destroyed version is gone from its stores.
-    var hasOpenPartnerWipe: Bool {
-        versions.contains { $0.state == .destroyed && $0.deliveries.contains { $0.wipe.goneFromStores == nil } }
+    var hasOpenPartnerWipe: Bool { versions.contains(where: \.hasOpenPartnerWipe) }
+}
+
+extension KeyVersion {
+    fileprivate var hasOpenPartnerWipe: Bool {
+        state == .destroyed && deliveries.contains { $0.wipe.goneFromStores == nil }
     }
 }

@@ -160,6 +160,14 @@ final class SimulatedPartnership {
         return status.applied.rawValue >= end
     }
 
+    /// What keeps the partners from rest.
+    var unrest: String {
+        if isTroubled { return "the partner is troubled" }
+        if let unsettled { return unsettled }
+        let isAttesting = now <= lastAttestedAt + Self.timeToCommit
+        return isAttesting ? "the owner attests wipes again and again" : "a side has not applied its backlog"
+    }
+
     private func cutLink() {
         let random = streams[.partnerLink]
         guard isTroubled, !history.appliedLeases.isEmpty, now >= cutUntil, random.draw(below: 2) == 0 else { return }

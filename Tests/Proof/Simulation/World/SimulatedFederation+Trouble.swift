@@ -245,7 +245,7 @@ extension SimulatedFederation {
         }
         if let wiped = manager.wiped { return ("I25", missing(wiped.number) ?? "n\(wiped.number) is still missing") }
         if plan.isReconfigured, let pending = pendingChange { return ("I31", pending) }
-        if let partnership, !partnership.isAtRest { return ("I70", partnership.unsettled ?? "the partner is troubled") }
+        if let partnership, !partnership.isAtRest { return ("I70", partnership.unrest) }
         for work in manager.work where !work.desired.isEmpty {
             if let problem = unhealedProblem(of: work) {
                 return (problem.0, "group \(work.group.rawValue): \(problem.1)")
