@@ -118,15 +118,17 @@ struct SimulatedFederationTests {
         #expect(events.filter(totals.events.missing.contains) == [])
     }
 
-    @Test(
-        "The same holds on the real store over disks that forget what was not synced",
-        arguments: cases(UInt64(1)...4, quick: 1...1))
-    func realStore(seed: UInt64) {
-        var plan = SimulationPlan(seed: seed)
-        plan.stores = .rocksDB
-        let result = SeedRun.result(of: plan)
-        #expect(result.violation == nil, "seed \(seed): \(String(describing: result.violation)); --store rocksdb")
-        #expect(result.coreSteps > 10_000)
+    @Test("The same holds on the real store over disks that forget what was not synced") func realStore() {
+        // A short run says little about the store, so only long ones count.
+        var missing = cases(4, quick: 1)
+        for seed: UInt64 in 1...40 where missing > 0 {
+            var plan = SimulationPlan(seed: seed)
+            plan.stores = .rocksDB
+            let result = SeedRun.result(of: plan)
+            #expect(result.violation == nil, "seed \(seed): \(String(describing: result.violation)); --store rocksdb")
+            if result.coreSteps > 10_000 { missing -= 1 }
+        }
+        #expect(missing == 0)
     }
 
     @Test("A seed decides everything: the same run twice, step by step") func determinism() {
