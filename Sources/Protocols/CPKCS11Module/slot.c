@@ -1,7 +1,7 @@
 // Describes the library, its one slot, and the token that the daemon stands for.
 #include "module.h"
 
-static const CK_VERSION release = {0, 3};
+static const CK_VERSION release = {0, 4};
 
 // Locked.
 static struct {
