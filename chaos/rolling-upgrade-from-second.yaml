@@ -1,7 +1,6 @@
 # As rolling-upgrade, from the last release below feature level 5: completing the upgrade raises the level.
 title: A rolling upgrade from 0.2, and back
 promises: [R7]
-short: yes
 release: "0.2"
 topology: ../topology/three.yaml
 distances: {within: 250us, between: 500us}

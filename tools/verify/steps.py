@@ -66,6 +66,7 @@ STEPS: tuple[Step, ...] = (
     # The short set has no time left for these.
     _chaos("chaos-clouds", "cloud-loss", "kms-away", "audit-rpo", "drill-hard"),
     _chaos("chaos-non-voters", "non-voters-lost"),
+    _chaos("chaos-upgrades", "rolling-upgrade-from-second"),
     _chaos("chaos-caches", "cache-churn"),
     _chaos("chaos-partners", "partner-destruction", "partner-cut"),
     _single(Part("packages", partial(packages.packages), needs=("deps-package",))),
