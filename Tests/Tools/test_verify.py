@@ -191,7 +191,7 @@ def test_alone():
     assert os.path.exists(".build/ended-a") and os.path.exists(".build/ended-b")
 """
     project.write("Tests/Tools/test_a.py", timed + meeting.format("a", "b"))
-    project.write("Tests/Tools/test_b.py", meeting.format("b", "a"))
+    project.write("Tests/Tools/test_b.py", meeting.format("b", "a") + "# No test here has pytest.mark.timed.")
     assert project.run("pytest") == 0
     assert project.row("pytest")["figure"] == "3 of 3 parts; 3 passed, 0 failed, 0 skipped"
 

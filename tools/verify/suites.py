@@ -1,5 +1,6 @@
 """Divides the tests into parts: a Python file, a Swift test target, or one file of a slow Swift target."""
 
+import ast
 import re
 from collections.abc import Iterator
 from functools import lru_cache, partial
@@ -89,9 +90,18 @@ def _paces(file: str) -> list[tuple[str, str, Pace]]:
     text = _text(file)
     if _TIMED_FILE.search(text):
         return [(file, "", Pace.ALONE)]
-    if "mark.timed" in text:
+    if "mark.timed" in text and _uses_timed_mark(text):
         return [(file, "not timed", Pace.WAITING), (f"{file}, timed", "timed", Pace.ALONE)]
     return [(file, "", Pace.WAITING)]
+
+
+def _uses_timed_mark(text: str) -> bool:
+    """A string or a comment may only mention the mark. A file that cannot be parsed fails in its one part."""
+    try:
+        nodes = ast.walk(ast.parse(text))
+    except (SyntaxError, ValueError):
+        return False
+    return any(isinstance(node, ast.Attribute) and ast.unparse(node).endswith("mark.timed") for node in nodes)
 
 
 def _text(file: str) -> str:
