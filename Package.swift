@@ -135,6 +135,7 @@ let package = Package(
         .target(
             name: "Compliance",
             dependencies: ["Bytes", "KeyCrypto", "KeyModel", "Sovereignty", "TimeFormats", "YAMLGuard"]),
+        .target(name: "PolicyText", dependencies: ["KeyModel", "Sovereignty", "YAMLGuard"]),
         .target(
             name: "Audit", dependencies: ["CPlatform", "Bytes", "Telemetry", "AuditFormats", "SQLite", crypto]),
         .target(
@@ -193,7 +194,7 @@ let package = Package(
             name: "AccessOperations",
             dependencies: [
                 "Audit", "Bytes", "Cluster", "KeyModel", "KeyReplication", "Raft", "ServiceCore", "Sovereignty",
-                "YAMLGuard", "KeyCrypto", "MountOperations", "Topology",
+                "PolicyText", "KeyCrypto", "MountOperations", "Topology",
                 "Addressing", "Files", "Identity", crypto,
             ]),
         .target(
@@ -278,7 +279,7 @@ let package = Package(
                 "AuditOperations", "ComplianceOperations", "DrillOperations", "EpochOperations", "FederationOperations",
                 "RecoveryOperations", "ServiceCore", "Serving", "MetricsPort", "LoginOperations", "MountOperations",
                 "SecretOperations", "TransitOperations", nio, protobuf, deque,
-                "Transport", "LeaseOperations",
+                "Transport", "LeaseOperations", "PolicyText",
             ]),
         .target(
             name: "HTTPFormats", dependencies: ["HTTPServer", "StrictJSON", "TimeFormats", "Transport", nio, nioHTTP1]),
@@ -361,7 +362,7 @@ let package = Package(
             dependencies: [
                 "AuditFormats", "Backup", "Bytes", "ClientAPI", "Compliance", "Files", "Identity", "KeyModel",
                 "ProgramSupport", "Sovereignty", "TimeFormats", "Topology", "Verification", "YAMLGuard", arguments, nio,
-                "KeyFormats", asn1, crypto, x509, "TraceContext",
+                "KeyFormats", asn1, crypto, x509, "TraceContext", "PolicyText",
             ]),
         .target(name: "CConsoleFiles", exclude: ["Web"]),
         .target(
@@ -441,6 +442,7 @@ let package = Package(
                 "Wire", "KeyCrypto", "Audit", "Topology", "Identity", "Authority", "Storage", "Peering", "Cluster",
                 "KeyReplication", "KubernetesKMS", "Addressing", "Enrollment", "Sealing", "Adversary",
                 "InMemoryTables", "Backup", "Compliance", "KeyFormats", "StreamEncryption", "AccessOperations",
+                "PolicyText",
                 "FederationOperations", "ServiceCore", "Transport", nio, nioHPACK, nioSSL, protobuf, "RequestSigning",
                 "StrictJSON", "AWSKMS", "HTTPFormats", "Serving", "KeyOperations", nioHTTP1, "HTTPServer", "VaultAPI",
                 "LoginOperations", "MountOperations", "SecretOperations", "TransitOperations", "Sovereignty",
@@ -618,7 +620,7 @@ let package = Package(
                 "Storage",
                 "Peering", "Cluster", "KeyReplication", "KeyOperations", "NodeEndpoints", "TestSupport",
                 "AccessOperations", "EpochOperations", "FederationOperations", "ServiceCore", "Serving", "Transport",
-                "MetricsPort", nio, nioPosix, protobuf, logging,
+                "MetricsPort", "PolicyText", nio, nioPosix, protobuf, logging,
             ]),
         .testTarget(
             name: "KubernetesKMSTests",
@@ -657,6 +659,9 @@ let package = Package(
                 "HTTPServer", "Transport", nioHTTP1,
             ]),
         .testTarget(name: "VaultAPITests", dependencies: ["HTTPFormats", "KeyModel", "VaultAPI", nioHTTP1]),
+        .testTarget(name: "PolicyTextTests", dependencies: ["KeyModel", "PolicyText", "TestSupport"]),
+        .testTarget(
+            name: "AdministrationTests", dependencies: ["Administration", "ClientAPI", "KeyModel", "PolicyText"]),
         .testTarget(name: "ConsoleServerTests", dependencies: ["ClientAPI", "ConsoleServer", protobuf]),
         .testTarget(
             name: "DatabaseServingTests",
@@ -669,7 +674,7 @@ let package = Package(
             name: "ReferenceTests",
             dependencies: [
                 "Files", "KeyModel", "YAMLGuard", "Topology", "Sealing", "KubernetesKMS", "TestSupport",
-                "AccessOperations", "DatabaseServing",
+                "PolicyText", "DatabaseServing",
             ]),
         .testTarget(name: "TidyTests", dependencies: ["TestSupport"]),
     ],
@@ -692,6 +697,7 @@ let rooms: KeyValuePairs = [
     "Sources/Keys": [
         "Audit", "AuditFormats", "Backup", "CGFShare", "Compliance", "COpenSSL", "CPKCS11", "KeyCrypto", "KeyModel",
         "KeyFormats", "KeyReplication", "Sealing", "StreamEncryption", "DatabasePasswords", "DataKeyCaching",
+        "PolicyText",
     ],
     "Sources/Services": [
         "DrillOperations",
@@ -745,7 +751,7 @@ let waiting = [
     "LocalDeploymentTests", "NodeEndpointsTests", "ObjectStorageTests", "AuditTests", "BackupTests", "ComplianceTests",
     "ChaosTests", "ReferenceTests", "PeeringTests", "SealingTests", "UnaryGRPCTests", "TransportTests",
     "HTTPServerTests", "AWSKMSTests", "VaultAPITests", "ConsoleServerTests", "DatabaseServingTests",
-    "DataKeyCachingTests",
+    "DataKeyCachingTests", "AdministrationTests", "PolicyTextTests",
 ]
 for target in package.targets where waiting.contains(target.name) {
     target.swiftSettings?.append(.unsafeFlags(["-Onone"]))

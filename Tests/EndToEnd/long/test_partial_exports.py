@@ -77,6 +77,11 @@ class Site:
         findings = self.findings(options)
         return {(each["exporter"], each["subject"], each["severity"]) for each in findings if "exporter" in each}
 
+    def warned_of(self) -> list[str]:
+        """Returns the placements for which the doctor warns of the stored forbid."""
+        warnings = [each for each in self.findings() if each["severity"] == "warning"]
+        return [each["subject"] for each in warnings if "hands-off/bank" in each["text"]]
+
 
 def everywhere(exporter: str, severity: str) -> set[tuple[str, str, str]]:
     return {(exporter, node, severity) for node in NODES}
@@ -130,6 +135,36 @@ def test_no_exporter_loses_a_record_during_an_upgrade_from_0_2(programs, request
         site.run(version, export)
         assert site.uses_of_bank(f"{version}.jsonl") == 2
     assert site.named() == set()
+
+
+def test_a_stored_forbid_is_named_at_each_step_of_an_upgrade_though_no_node_has_met_the_exporter(programs, request):
+    site = found("0.2", programs, request)
+    assert not site.warned_of() and not site.run("today", "federation upgrade --dry-run").stderr
+    site.hide_bank()
+    assert site.warned_of() == ["eu"]
+    for newer in (released("0.3"), programs):
+        site.install(newer, *NODES)
+        assert site.warned_of() == ["eu"]
+    assert site.named() == set()
+    for line in ("federation upgrade --dry-run", "federation upgrade"):
+        warning = site.run("today", line).stderr
+        assert "hands-off/bank" in warning and OPERATOR in warning
+
+
+def test_a_cursor_says_that_it_has_passed_hidden_records_when_nothing_is_hidden_any_more(unfinished):
+    export = f"{EXPORT} --file later.jsonl --cursor later.cursor"
+    unfinished.use_bank()
+    assert "partial" in unfinished.run("today", export).stderr
+    unfinished.show_bank()
+    try:
+        for _ in range(2):
+            assert "the export lacks what policies hid" in unfinished.run("today", export).stderr
+        assert not unfinished.run("today", f"{EXPORT} --file new.jsonl --cursor new.cursor").stderr
+        assert unfinished.uses_of_bank("later.jsonl") == 0 < unfinished.uses_of_bank("new.jsonl")
+        for version in OLDER:
+            unfinished.run(version, export)
+    finally:
+        unfinished.hide_bank()
 
 
 @pytest.mark.parametrize("version", OLDER)

@@ -1,5 +1,5 @@
-import AccessOperations
 import KeyModel
+import PolicyText
 import Testing
 
 @Suite("docs/guides/policies.md")

@@ -1,5 +1,5 @@
-import AccessOperations
 import Files
+import PolicyText
 import TestSupport
 import Testing
 import Topology

@@ -3,6 +3,7 @@ import ClientAPI
 import KeyModel
 import KeyReplication
 import NodeEndpoints
+import PolicyText
 import Testing
 import UnaryGRPC
 

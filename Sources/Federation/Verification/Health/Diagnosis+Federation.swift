@@ -29,7 +29,7 @@ extension Diagnosis {
             examineNonVoters(of: group)
             examineHistory(of: group)
         }
-        for finding in ofPlacements.findings { add(finding) }
+        for finding in ofPlacements.findings + health.policyFindings { add(finding) }
         examineLosses(among: health.nodes, of: groups, planned: regions)
     }
 

@@ -88,6 +88,8 @@ package struct FederationHealth: Sendable {
     package var groups: [Group]
     /// In force in the directory.
     package var featureLevel: UInt32
+    /// What the asker has found in the placements' policies.
+    package var policyFindings: [Diagnosis.Finding] = []
 
     package init(nodes: [Node], groups: [Group], featureLevel: UInt32) {
         self.nodes = nodes

@@ -231,10 +231,11 @@ struct AuditFollower {
     ) async throws -> AuditSource.Page {
         let (page, records) = try await nextPage(of: source, with: read)
         metrics[source].lag = page.last - (cursor[source]?.sequence ?? 0)
+        reportHidden(before: page, of: source)
         let isComplete = !page.truncated || page.next >= goal
         let earlier = unconfirmed[source]
         var advance = Advance(
-            place: AuditCursor.Place(page, sequence: page.next), last: page.last,
+            place: AuditCursor.Place(after: page, from: position(in: source)), last: page.last,
             caughtUp: isComplete ? Int64(Date().timeIntervalSince1970) : earlier?.caughtUp,
             missed: (earlier?.missed ?? 0) + reportPruned(before: page, of: source))
         if records.isEmpty, earlier == nil {
@@ -301,6 +302,15 @@ struct AuditFollower {
         guard let read = position(in: source)?.sequence, page.first - 1 > read else { return 0 }
         Console.complain("claviger: \(source): records \(read + 1) to \(page.first - 1) no longer exist on the node")
         return page.first - 1 - read
+    }
+
+    /// An export that is complete from here on must not pass for complete as a whole.
+    private func reportHidden(before page: AuditSource.Page, of source: AuditSource) {
+        guard cursorPath != nil, !page.partial, let passed = position(in: source)?.partial else { return }
+        Invocation.notify(
+            "\(source): the export lacks what policies hid among records \(passed.lowerBound) to "
+                + "\(passed.upperBound); for a complete one, export again with a new file and a new cursor",
+            once: true)
     }
 
     private mutating func confirm() async throws {

@@ -1,6 +1,7 @@
 import Administration
 import ArgumentParser
 import ClientAPI
+import Verification
 
 /// `claviger federation`, which releases 0.1 and 0.2 call `claviger cluster`.
 /// The commands of `federation policy` are in the file of the other policy commands.
@@ -59,7 +60,11 @@ struct FederationCommand: ParsableCommand {
         }
 
         func run() async throws {
-            let answer = try await federation.use { try await $0.upgradeCluster(dryRun: dryRun) }
+            let answer = try await federation.use { client in
+                let answer = try await client.upgradeCluster(dryRun: dryRun)
+                await warnOfExporters(upgradingFrom: answer.formerLevel, by: client)
+                return answer
+            }
             let result = Result(
                 formerLevel: answer.formerLevel, featureLevel: answer.featureLevel,
                 nodes: answer.nodes.map {
@@ -69,6 +74,17 @@ struct FederationCommand: ParsableCommand {
                 [Column("node") { $0.node }, Column("knows level") { $0.featureLevel.map { "\($0)" } ?? "no answer" }],
                 of: result.nodes)
             try federation.output.item(result, text: "\(table)\n\n\(summary(result))")
+        }
+
+        /// The upgrade has happened by now, so nothing here may fail the command.
+        private func warnOfExporters(upgradingFrom level: UInt32, by client: FailoverClient) async {
+            guard let placements = try? await client.describeFederation().placements.map(\.name) else {
+                return Invocation.notify("the policies were not checked: run 'claviger doctor'")
+            }
+            for finding in await NarrowingForbid.findings(in: placements, atFeatureLevel: level, by: client) {
+                let parts = ["placement \(finding.subject)", finding.text, finding.advice]
+                Invocation.notify(parts.compactMap { $0 }.joined(separator: ": "))
+            }
         }
 
         private func summary(_ result: Result) -> String {

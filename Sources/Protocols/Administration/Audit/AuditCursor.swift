@@ -10,10 +10,22 @@ package struct AuditCursor: Codable, Equatable {
         /// The log's identity: after a lost disk a node counts from 1 again.
         package var log: String
         package var sequence: Int64
+        /// From the first to the last record that was passed in a partial page. Older cursors have none.
+        package private(set) var partial: ClosedRange<Int64>?
 
         package init(_ page: AuditSource.Page, sequence: Int64) {
             log = Hexadecimal.encode(page.log)
             self.sequence = sequence
+        }
+
+        /// The position after a page that was read from `earlier`, or from the log's beginning.
+        package init(after page: AuditSource.Page, from earlier: Place?) {
+            self.init(page, sequence: page.next)
+            partial = earlier?.partial
+            let read = earlier?.sequence ?? 0
+            if page.partial, page.next > read {
+                partial = min(partial?.lowerBound ?? .max, read + 1)...page.next
+            }
         }
     }
 

@@ -3,6 +3,7 @@ import ClientAPI
 import FoundationEssentials
 package import KeyModel
 package import NIOCore
+import PolicyText
 import ServiceCore
 import SwiftProtobuf
 package import UnaryGRPC

@@ -1,4 +1,3 @@
-import AccessOperations
 import Addressing
 import Bytes
 import ClientAPI
@@ -6,6 +5,7 @@ package import FederationOperations
 package import Files
 package import KeyModel
 package import NIOCore
+import PolicyText
 package import ServiceCore
 package import Serving
 import Sovereignty

@@ -4,6 +4,7 @@ import FoundationEssentials
 package import KeyModel
 package import KeyOperations
 package import NIOCore
+import PolicyText
 import ServiceCore
 package import Serving
 package import UnaryGRPC

@@ -3,6 +3,7 @@ import Cluster
 package import KeyModel
 import KeyReplication
 import MountOperations
+import PolicyText
 import Raft
 package import ServiceCore
 

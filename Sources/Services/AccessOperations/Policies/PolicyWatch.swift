@@ -1,4 +1,5 @@
 package import KeyModel
+import PolicyText
 
 /// Finds stored policies that probably do not mean what their writers did, each version of a policy once.
 package struct PolicyWatch: Sendable {

@@ -23,7 +23,7 @@ extension NodeCore {
         return KMSError(
             .permissionDenied,
             "policies hide tenants or keys from \(principal), and this client may take a partial answer for "
-                + "complete: allow the caller \(call.action.rawValue) for every tenant and key, or upgrade the client "
-                + "to version 0.4 (a gRPC client sets accepts_partial)")
+                + "complete: if a part is enough, upgrade the client to version 0.4 (a gRPC client sets "
+                + "accepts_partial); if not, allow the caller \(call.action.rawValue) for every tenant and key")
     }
 }

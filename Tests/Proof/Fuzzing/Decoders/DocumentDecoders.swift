@@ -1,4 +1,3 @@
-import AccessOperations
 import Addressing
 import Authority
 import ClientAPI
@@ -12,6 +11,7 @@ import KeyReplication
 import KubernetesKMS
 import NIOSSL
 import Peering
+import PolicyText
 import Sealing
 import Topology
 import Transport

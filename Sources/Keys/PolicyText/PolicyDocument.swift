@@ -37,6 +37,15 @@ package enum PolicyDocument {
         written(policy) == nil ? text(of: policy) : policy.document
     }
 
+    /// The policy of a text that a node of any release has shown. What had no effect when it was stored has none here.
+    package static func parseShown(_ text: String, name: String) throws(KMSError) -> Policy {
+        do {
+            return Policy(name: name, statements: try PolicyReader(text, isStored: true).statements)
+        } catch {
+            throw KMSError(.invalidRequest, "policy \(name): \(error)")
+        }
+    }
+
     /// What the writer of a stored policy probably did not mean, a sentence each: parts of its text that say nothing,
     /// for which it would be refused today, and what a policy of this placement cannot decide. The placement is empty
     /// for a policy of the federation.

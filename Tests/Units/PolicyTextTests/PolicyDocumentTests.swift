@@ -1,6 +1,6 @@
-import AccessOperations
 import Foundation
 import KeyModel
+import PolicyText
 import TestSupport
 import Testing
 
