@@ -164,6 +164,15 @@ def test_a_variable_that_narrows_tests_counts_for_everything(proved: Project, mo
     assert proved.due(STEPS, *PARTS) == EVERYTHING
 
 
+def test_a_part_sees_no_variable_that_is_no_input(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    project = Project(tmp_path / "project")
+    check = "assert 'SKIP_ALL' not in os.environ and os.environ['CLUSTER_OBJECTS'] == '3'"
+    project.write("Tests/EndToEnd/test_variables.py", f"import os\ndef test_it(): {check}")
+    monkeypatch.setenv("SKIP_ALL", "yes")
+    monkeypatch.setenv("CLUSTER_OBJECTS", "3")
+    assert project.run("pytest") == 0
+
+
 def test_the_seeds_change_only_with_the_simulated_code(tmp_path: Path) -> None:
     project = Project(tmp_path / "project")
 

@@ -2,8 +2,8 @@
 
 import argparse
 import secrets
+import shutil
 import sys
-import tempfile
 from pathlib import Path
 
 from explore.expedition import Expedition
@@ -40,10 +40,12 @@ def _explore(arguments: argparse.Namespace) -> int:
     _LOG.write_text("")
     print(f"Exploring for {arguments.minutes:g} min, with the log in {_LOG}", flush=True)
     supervisor = Supervisor()
-    with tempfile.TemporaryDirectory(prefix="claviger-explore-") as scratch:
-        context = Context(supervisor, _LOG, Path(scratch), commit(Path.cwd()), arguments.minutes)
-        expedition = Expedition(progress, inputs, context, arguments.kinds)
-        expedition.run()
+    scratch = _LOG.parent / "scratch"
+    shutil.rmtree(scratch, ignore_errors=True)
+    scratch.mkdir()
+    context = Context(supervisor, _LOG, scratch, commit(Path.cwd()), arguments.minutes)
+    expedition = Expedition(progress, inputs, context, arguments.kinds)
+    expedition.run()
 
     for kind, obstacle in expedition.obstacles.items():
         print(f"explore: {kind} could not go on: {obstacle}; see {_LOG}")

@@ -69,7 +69,7 @@ class Output:
 class Context:
     supervisor: Supervisor
     log: Path
-    # This folder is empty at the start, and is removed at the end.
+    # This folder is empty at the start.
     scratch: Path
     commit: str
     limit_minutes: float

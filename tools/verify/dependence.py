@@ -2,7 +2,7 @@
 
 import os
 import re
-from collections.abc import Collection, Iterable
+from collections.abc import Collection, Iterable, Mapping
 
 from verify.folders import BUILD
 from verify.inputs import ABSENT, PYTHON_TEST, Input, Inputs, Kind
@@ -18,8 +18,16 @@ _KNOWN = re.compile(
     """,
     re.VERBOSE | re.DOTALL,
 )
-# These variables change what tests check.
-_VARIABLES = ("CLUSTER_OBJECTS", "CONSOLE_FILES", "GRPC_PYTHON", "PKCS11_SUITE", "PYTEST_ADDOPTS", "VERSIONS")
+# A part sees only the variables of these two lists. The first change what tests check, so they count for everything.
+_VARIABLES = (
+    *("CLAVIGER_LARGE_SECRETS", "CLUSTER_OBJECTS", "CONSOLE_FILES", "CONSOLE_KEYS", "CONSOLE_PATIENCE"),
+    *("GRPC_PYTHON", "PKCS11_SUITE", "PYTEST_ADDOPTS", "VERSIONS"),
+)
+# These say where the machine has its tools, and how the Makefile builds.
+_MACHINE_VARIABLES = (
+    *("HOME", "LANG", "LD_LIBRARY_PATH", "PATH", "PYTHONDONTWRITEBYTECODE", "PYTHONPATH", "SHELL", "TERM", "TMPDIR"),
+    *("DEBUG_INFO", "INSTALL"),
+)
 # A change of these rules can reveal inputs that the records lack.
 _RULES = "tools/verify/dependence.py"
 # Python opens the compiled form of a module, and only asks for the date of the source.
@@ -37,6 +45,11 @@ def of_every_part(inputs: Inputs) -> set[Input]:
         *(Input(Kind.FILE, name) for name in [_RULES, *unknown]),
         *(Input(Kind.VARIABLE, name) for name in _VARIABLES),
     }
+
+
+def environment_of_parts(environment: Mapping[str, str]) -> dict[str, str]:
+    """Nobody can see which variables a part reads, so it gets none that could decide its result unnoticed."""
+    return {name: environment[name] for name in _VARIABLES + _MACHINE_VARIABLES if name in environment}
 
 
 def declared(part: Part, inputs: Inputs) -> set[Input]:

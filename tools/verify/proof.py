@@ -21,7 +21,7 @@ from verify.survey import Survey
 from verify.table import in_words, table
 from verify.tree import SHARED, commit, not_in_tree, read_tree
 from verify.worker import Order, Outcome, do_nothing
-from verify.workers import Worker
+from verify.workers import Worker, remove_abandoned_folders
 
 _POLL_SECONDS = 0.05
 _SHOWN_LOG_LINES = 25
@@ -60,6 +60,7 @@ class Proof:
         self.notes: dict[str, str] = {}
 
     def run(self, due: Sequence[Part]) -> None:
+        remove_abandoned_folders()
         others = [part for part in due if part.name != BUILD_PART]
         self._total = len(others) + 1
         # What an earlier run has built may be gone or replaced, so the build comes first even if it is not due.
@@ -105,7 +106,10 @@ class Proof:
             print(f"   {part.name} runs alone, with the log in {order.log}", flush=True)
         self.notes[part.name] = "begun and not finished"
         self._write_table()
-        return _Running(part, Worker(order), inputs)
+        # Builds and installations need the machine's proxies and certificates.
+        is_closed = part.is_watched and not part.needs_internet
+        worker = Worker(order, dependence.environment_of_parts(os.environ) if is_closed else None)
+        return _Running(part, worker, inputs)
 
     def _finish(self, running: _Running) -> None:
         part, outcome = running.part, running.worker.finish()

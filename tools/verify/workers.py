@@ -5,24 +5,41 @@ import shutil
 import subprocess
 import sys
 import tempfile
+from collections.abc import Mapping
+from contextlib import suppress
 from pathlib import Path
 
 from test_runner.processes import Ending, end_with_parent
 from verify.worker import ORDER, OUTCOME, Order, Outcome
 
+_PREFIX = "claviger-part-"
+# This link in a worker's folder says whose it is.
+_PROJECT = "project"
+
+
+def remove_abandoned_folders() -> None:
+    """Removes what a killed run has left. The caller must be the sole run in its project."""
+    for folder in Path(tempfile.gettempdir()).glob(f"{_PREFIX}*"):
+        with suppress(OSError):
+            if (folder / _PROJECT).readlink() == Path.cwd():
+                shutil.rmtree(folder)
+
 
 class Worker:
-    def __init__(self, order: Order) -> None:
+    def __init__(self, order: Order, environment: Mapping[str, str] | None = None) -> None:
+        """Without `environment`, the worker has all variables of this process."""
         self.log = order.log
         # The log of the attempt before stays, since a failure may not come again.
         self.log.parent.mkdir(parents=True, exist_ok=True)
         if self.log.exists():
             self.log.replace(self.log.with_suffix(".previous.log"))
-        self._folder = Path(tempfile.mkdtemp(prefix="claviger-part-"))
+        self._folder = Path(tempfile.mkdtemp(prefix=_PREFIX))
+        (self._folder / _PROJECT).symlink_to(Path.cwd())
         (self._folder / ORDER).write_bytes(pickle.dumps(order))
         with self.log.open("ab") as log:
             self._process = subprocess.Popen(
                 [sys.executable, "-m", "verify.worker", str(self._folder)],
+                env=environment,
                 stdin=subprocess.DEVNULL,
                 stdout=log,
                 stderr=log,
