@@ -611,7 +611,7 @@ let package = Package(
                 "Cluster", "KeyReplication", "KeyOperations", "TestSupport", "Identity", "Compliance", "SQLite",
                 "Backup", "AccessOperations", "AuditOperations", "ComplianceOperations", "EpochOperations",
                 "FederationOperations", "LoginOperations", "RecoveryOperations", "ServiceCore", "InMemoryTables",
-                "DrillOperations", "LeaseOperations", "MountOperations", logging, "TraceContext",
+                "DrillOperations", "LeaseOperations", "MountOperations", logging, "TraceContext", "PolicyText",
             ]),
         .testTarget(
             name: "NodeEndpointsTests",

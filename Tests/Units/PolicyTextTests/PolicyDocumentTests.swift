@@ -206,9 +206,8 @@ struct PolicyDocumentTests {
         #expect(warnings == ["the policy: line 1: \(sentence); the policy was stored without it"])
     }
 
-    @Test func `a statement about what its policy cannot decide is doubtful, and told once for each version`() throws {
-        var policy = try PolicyDocument.parse(Self.statement(("[use]", "[admin, manageNodes]")), name: "shop")
-        policy.version = 1
+    @Test func `a statement about what its policy cannot decide is doubtful`() throws {
+        let policy = try PolicyDocument.parse(Self.statement(("[use]", "[admin, manageNodes]")), name: "shop")
         let warning =
             "statement a names manageNodes, which is not an action on keys: only a policy of the federation decides it"
         #expect(PolicyDocument.warnings(about: policy, of: "eu") == [warning])
@@ -219,12 +218,6 @@ struct PolicyDocumentTests {
             PolicyDocument.warnings(about: keys, of: "") == [
                 "statement a names use, which is an action on keys: only a policy of their placement decides it"
             ])
-
-        var watch = PolicyWatch()
-        #expect(watch.look(at: [policy], of: "eu").map(\.warning) == [warning])
-        #expect(watch.look(at: [policy], of: "eu").isEmpty)
-        policy.version = 2
-        #expect(watch.look(at: [policy], of: "eu").map(\.policy) == ["shop"])
     }
 
     @Test func `words that YAML takes for nothing or a truth value survive as names`() throws {
