@@ -206,23 +206,24 @@ def test_an_interrupted_part_is_not_run_and_the_next_run_goes_on_with_it(project
     assert project.due("chaos-short", "--parts", "leader-kill|overload") == {"chaos overload"}
 
 
-def test_a_run_removes_what_a_killed_one_has_left_and_nothing_of_other_projects(
+def test_a_run_removes_what_a_killed_one_has_left_and_nothing_of_one_that_goes_on(
     project: Project, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     temporary = tmp_path / "temporary"
-    foreign = temporary / "claviger-part-foreign"
-    foreign.mkdir(parents=True)
-    (foreign / "project").symlink_to(tmp_path)
+    temporary.mkdir()
     monkeypatch.setenv("TMPDIR", str(temporary))
-    project.answer("make build-tests", WAIT)
-    killed = project.start_and_wait("verify", "--only", "build")
-    killed.kill()
-    killed.communicate(timeout=60)
-    assert len(list(temporary.glob("claviger-part-*"))) == 2
+    other = Project(tmp_path / "other")
+    other.answer("make build-tests", WAIT)
+    waiting = other.start_and_wait("verify", "--only", "build")
+    try:
+        assert project.run("build") == 0
+        assert len(list(temporary.glob("claviger-part-*"))) == 1
+    finally:
+        waiting.kill()
+        waiting.communicate(timeout=60)
 
-    project.answer("make build-tests", None)
-    assert project.run("build") == 0
-    assert list(temporary.glob("claviger-part-*")) == [foreign]
+    assert project.run("build", "--again") == 0
+    assert not list(temporary.glob("claviger-part-*"))
 
 
 def test_a_second_run_is_refused_but_a_dry_run_is_not(project: Project) -> None:

@@ -1,5 +1,6 @@
 """Starts the processes that run parts, and collects their outcomes."""
 
+import fcntl
 import pickle
 import shutil
 import subprocess
@@ -8,21 +9,31 @@ import tempfile
 from collections.abc import Mapping
 from contextlib import suppress
 from pathlib import Path
+from typing import TextIO
 
 from test_runner.processes import Ending, end_with_parent
 from verify.worker import ORDER, OUTCOME, Order, Outcome
 
 _PREFIX = "claviger-part-"
-# This link in a worker's folder says whose it is.
-_PROJECT = "project"
+# A run locks this file in each of its workers' folders. The kernel gives the lock up however the run ends.
+_LOCK = "lock"
 
 
 def remove_abandoned_folders() -> None:
-    """Removes what a killed run has left. The caller must be the sole run in its project."""
+    """Removes what killed runs have left."""
     for folder in Path(tempfile.gettempdir()).glob(f"{_PREFIX}*"):
-        with suppress(OSError):
-            if (folder / _PROJECT).readlink() == Path.cwd():
-                shutil.rmtree(folder)
+        with suppress(OSError), (folder / _LOCK).open() as lock:
+            fcntl.flock(lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
+            shutil.rmtree(folder)
+
+
+def _claim(folder: Path) -> TextIO:
+    # The file gets its name last, so that no other run finds it unlocked.
+    unnamed = folder / f"{_LOCK}.new"
+    lock = unnamed.open("w")
+    fcntl.flock(lock, fcntl.LOCK_EX)
+    unnamed.rename(folder / _LOCK)
+    return lock
 
 
 class Worker:
@@ -34,7 +45,7 @@ class Worker:
         if self.log.exists():
             self.log.replace(self.log.with_suffix(".previous.log"))
         self._folder = Path(tempfile.mkdtemp(prefix=_PREFIX))
-        (self._folder / _PROJECT).symlink_to(Path.cwd())
+        self._lock = _claim(self._folder)
         (self._folder / ORDER).write_bytes(pickle.dumps(order))
         with self.log.open("ab") as log:
             self._process = subprocess.Popen(
@@ -64,3 +75,4 @@ class Worker:
             return outcome
         finally:
             shutil.rmtree(self._folder, ignore_errors=True)
+            self._lock.close()
