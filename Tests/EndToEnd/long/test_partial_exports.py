@@ -147,22 +147,33 @@ def test_a_stored_forbid_is_named_at_each_step_of_an_upgrade_though_no_node_has_
         assert site.warned_of() == ["eu"]
     assert site.named() == set()
     for line in ("federation upgrade --dry-run", "federation upgrade"):
-        warning = site.run("today", line).stderr
-        assert "hands-off/bank" in warning and OPERATOR in warning
+        result = site.run("today", f"{line} --output json")
+        assert "hands-off/bank" in result.stderr and OPERATOR in result.stderr
+        findings = json.loads(result.stdout)["findings"]
+        assert [(each["severity"], each["placement"]) for each in findings] == [("warning", "eu")]
 
 
-def test_a_cursor_says_that_it_has_passed_hidden_records_when_nothing_is_hidden_any_more(unfinished):
-    export = f"{EXPORT} --file later.jsonl --cursor later.cursor"
+def test_a_cursor_remembers_hidden_records_even_after_older_exporters_have_moved_it(unfinished):
+    def export(name: str, version: str = "today") -> str:
+        metrics = f"--metrics {name}.prom" if version == "today" else ""
+        return unfinished.run(version, f"{EXPORT} --file {name}.jsonl --cursor {name}.cursor {metrics}").stderr
+
+    def partial_gauges(name: str) -> set[str]:
+        lines = (unfinished.federation.folder / f"{name}.prom").read_text(encoding="utf-8").splitlines()
+        return {line.split()[-1] for line in lines if line.startswith("claviger_audit_export_partial{")}
+
     unfinished.use_bank()
-    assert "partial" in unfinished.run("today", export).stderr
+    assert "partial" in export("later")
+    assert partial_gauges("later") == {"1"}
     unfinished.show_bank()
     try:
-        for _ in range(2):
-            assert "the export lacks what policies hid" in unfinished.run("today", export).stderr
-        assert not unfinished.run("today", f"{EXPORT} --file new.jsonl --cursor new.cursor").stderr
-        assert unfinished.uses_of_bank("later.jsonl") == 0 < unfinished.uses_of_bank("new.jsonl")
         for version in OLDER:
-            unfinished.run(version, export)
+            unfinished.federation.claviger("encrypt", "eu/acme/ledger", stdin=b"x")
+            export("later", version)
+            assert "the export lacks what policies hid" in export("later")
+        assert partial_gauges("later") == {"1"}
+        assert not export("new") and partial_gauges("new") == {"0"}
+        assert unfinished.uses_of_bank("later.jsonl") == 0 < unfinished.uses_of_bank("new.jsonl")
     finally:
         unfinished.hide_bank()
 

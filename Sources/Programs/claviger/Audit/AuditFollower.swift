@@ -17,6 +17,8 @@ struct AuditFollower {
         var caughtUp: Int64?
         /// Records that were pruned before they were read.
         var missed: Int64
+        /// Whether policies may have hidden records on the way.
+        var isPartial: Bool
         /// False once a later read of the log has failed.
         var isLatestAttempt = true
     }
@@ -235,9 +237,10 @@ struct AuditFollower {
         let isComplete = !page.truncated || page.next >= goal
         let earlier = unconfirmed[source]
         var advance = Advance(
-            place: AuditCursor.Place(after: page, from: position(in: source)), last: page.last,
+            place: AuditCursor.Place(page, sequence: page.next), last: page.last,
             caughtUp: isComplete ? Int64(Date().timeIntervalSince1970) : earlier?.caughtUp,
-            missed: (earlier?.missed ?? 0) + reportPruned(before: page, of: source))
+            missed: (earlier?.missed ?? 0) + reportPruned(before: page, of: source),
+            isPartial: earlier?.isPartial == true || page.partial && page.next > position(in: source)?.sequence ?? 0)
         if records.isEmpty, earlier == nil {
             try commit([source: advance])
             return page
@@ -306,10 +309,10 @@ struct AuditFollower {
 
     /// An export that is complete from here on must not pass for complete as a whole.
     private func reportHidden(before page: AuditSource.Page, of source: AuditSource) {
-        guard cursorPath != nil, !page.partial, let passed = position(in: source)?.partial else { return }
+        guard cursorPath != nil, !page.partial, cursor.hasPassedHiddenRecords(of: source) else { return }
         Invocation.notify(
-            "\(source): the export lacks what policies hid among records \(passed.lowerBound) to "
-                + "\(passed.upperBound); for a complete one, export again with a new file and a new cursor",
+            "\(source): the export lacks what policies hid earlier; for a complete one, export again with a new file "
+                + "and a new cursor",
             once: true)
     }
 
@@ -321,11 +324,15 @@ struct AuditFollower {
 
     private mutating func commit(_ advances: [AuditSource: Advance]) throws {
         let before = cursor
-        for (source, advance) in advances { cursor[source] = advance.place }
+        for (source, advance) in advances {
+            cursor[source] = advance.place
+            if advance.isPartial { cursor.noteHiddenRecords(of: source, before: advance.place) }
+        }
         cursor.file = destination.end
         if let cursorPath, cursor != before { try cursor.write(to: cursorPath) }
         for (source, advance) in advances {
             metrics[source].lag = advance.last - advance.place.sequence
+            metrics[source].isPartial = cursor.hasPassedHiddenRecords(of: source)
             metrics[source].missed &+= advance.missed
             if let caughtUp = advance.caughtUp { metrics[source].caughtUp = caughtUp }
             guard advance.isLatestAttempt else { continue }

@@ -14,6 +14,8 @@ final class ExportMetrics {
         var caughtUp: Int64 = 0
         var isUp = false
         var missed: Int64 = 0
+        /// Whether the export lacks records that policies have hidden.
+        var isPartial = false
     }
 
     private enum Family: String, CaseIterable {
@@ -21,6 +23,7 @@ final class ExportMetrics {
         case caughtUp = "claviger_audit_export_caught_up_timestamp_seconds"
         case isUp = "claviger_audit_export_up"
         case missed = "claviger_audit_export_missed_records_total"
+        case isPartial = "claviger_audit_export_partial"
 
         var header: String {
             let help =
@@ -29,6 +32,7 @@ final class ExportMetrics {
                 case .caughtUp: "When all was delivered last."
                 case .isUp: "Whether the last attempt to read and deliver succeeded."
                 case .missed: "Records of the node's log that were pruned before the exporter read them."
+                case .isPartial: "Whether the exporter has passed records that policies may have hidden."
                 }
             return "# HELP \(rawValue) \(help)\n# TYPE \(rawValue) \(self == .missed ? "counter" : "gauge")\n"
         }
@@ -39,6 +43,7 @@ final class ExportMetrics {
             case .caughtUp: values.caughtUp
             case .isUp: values.isUp ? 1 : 0
             case .missed: values.missed
+            case .isPartial: values.isPartial ? 1 : 0
             }
         }
     }
@@ -115,6 +120,7 @@ final class ExportMetrics {
             case .caughtUp: self[source].caughtUp = value <= Int64(time(nil)) ? value : 0
             case .isUp: self[source].isUp = value == 1
             case .missed: self[source].missed = value
+            case .isPartial: self[source].isPartial = value == 1
             }
         }
     }

@@ -57,34 +57,27 @@ struct FederationCommand: ParsableCommand {
             let featureLevel: UInt32
             let nodes: [Row]
             let applied: Bool
+            let findings: [Diagnosis.Finding]
         }
 
         func run() async throws {
-            let answer = try await federation.use { client in
+            let (answer, findings) = try await federation.use { client in
                 let answer = try await client.upgradeCluster(dryRun: dryRun)
-                await warnOfExporters(upgradingFrom: answer.formerLevel, by: client)
-                return answer
+                return (answer, await NarrowingForbid.findings(atFeatureLevel: answer.formerLevel, by: client))
+            }
+            for finding in findings {
+                Invocation.notify(
+                    [finding.subject, finding.text, finding.advice].compactMap { $0 }.joined(separator: ": "))
             }
             let result = Result(
                 formerLevel: answer.formerLevel, featureLevel: answer.featureLevel,
                 nodes: answer.nodes.map {
                     Row(node: $0.node, featureLevel: $0.highestFeatureLevel == 0 ? nil : $0.highestFeatureLevel)
-                }, applied: !dryRun)
+                }, applied: !dryRun, findings: findings)
             let table = Output.table(
                 [Column("node") { $0.node }, Column("knows level") { $0.featureLevel.map { "\($0)" } ?? "no answer" }],
                 of: result.nodes)
             try federation.output.item(result, text: "\(table)\n\n\(summary(result))")
-        }
-
-        /// The upgrade has happened by now, so nothing here may fail the command.
-        private func warnOfExporters(upgradingFrom level: UInt32, by client: FailoverClient) async {
-            guard let placements = try? await client.describeFederation().placements.map(\.name) else {
-                return Invocation.notify("the policies were not checked: run 'claviger doctor'")
-            }
-            for finding in await NarrowingForbid.findings(in: placements, atFeatureLevel: level, by: client) {
-                let parts = ["placement \(finding.subject)", finding.text, finding.advice]
-                Invocation.notify(parts.compactMap { $0 }.joined(separator: ": "))
-            }
         }
 
         private func summary(_ result: Result) -> String {

@@ -10,22 +10,10 @@ package struct AuditCursor: Codable, Equatable {
         /// The log's identity: after a lost disk a node counts from 1 again.
         package var log: String
         package var sequence: Int64
-        /// From the first to the last record that was passed in a partial page. Older cursors have none.
-        package private(set) var partial: ClosedRange<Int64>?
 
         package init(_ page: AuditSource.Page, sequence: Int64) {
             log = Hexadecimal.encode(page.log)
             self.sequence = sequence
-        }
-
-        /// The position after a page that was read from `earlier`, or from the log's beginning.
-        package init(after page: AuditSource.Page, from earlier: Place?) {
-            self.init(page, sequence: page.next)
-            partial = earlier?.partial
-            let read = earlier?.sequence ?? 0
-            if page.partial, page.next > read {
-                partial = min(partial?.lowerBound ?? .max, read + 1)...page.next
-            }
         }
     }
 
@@ -60,6 +48,17 @@ package struct AuditCursor: Codable, Equatable {
         get { places["\(source.node)/\(source.placement)"] }
         set { places["\(source.node)/\(source.placement)"] = newValue }
     }
+
+    /// Whether the exporter has ever moved past records of the source that policies may have hidden.
+    package func hasPassedHiddenRecords(of source: AuditSource) -> Bool { places[Self.hiddenKey(of: source)] != nil }
+
+    /// Notes that the pages up to the place were partial. Nothing takes the note back, not even a new log.
+    package mutating func noteHiddenRecords(of source: AuditSource, before place: Place) {
+        places[Self.hiddenKey(of: source)] = place
+    }
+
+    /// The note stands among the places, because older exporters keep those and drop every field that they do not know.
+    private static func hiddenKey(of source: AuditSource) -> String { "\(source.node)/\(source.placement)/hidden" }
 
     /// Replaces the file.
     // Inlined into an async function this crashes the optimizer (Swift 6.3).

@@ -44,10 +44,16 @@ package struct NarrowingForbid: Equatable, Sendable {
 
 extension NarrowingForbid {
     /// What to know before an upgrade from 0.2 is completed. Afterwards the nodes name the exporters that they meet.
-    package static func findings(
-        in placements: [String], atFeatureLevel level: UInt32, by client: FailoverClient
-    ) async -> [Diagnosis.Finding] {
+    ///
+    /// What cannot be read is a finding too, since the upgrade may have happened by now.
+    package static func findings(atFeatureLevel level: UInt32, by client: FailoverClient) async -> [Diagnosis.Finding] {
         guard level < FeatureLevel.partialAnswers else { return [] }
+        let placements: [String]
+        do {
+            placements = try await client.describeFederation().placements.map(\.name)
+        } catch {
+            return [unchecked("", because: error)]
+        }
         return await withTaskGroup(of: [Diagnosis.Finding].self) { tasks in
             for placement in placements {
                 tasks.addTask { await findings(in: placement, by: client) }
@@ -64,10 +70,14 @@ extension NarrowingForbid {
             let policies = try stored.map { try PolicyDocument.parseShown($0.document, name: $0.name) }
             return all(in: policies, of: try PlacementName(placement)).map { $0.warning(about: placement) }
         } catch {
-            let note = Diagnosis.Finding(
-                .note, .export, placement, "not checked for statements that hide audit records: \(error)",
-                advice: "run 'claviger doctor' as an operator while the placement serves", placement: placement)
-            return [note]
+            return [unchecked(placement, because: error)]
         }
+    }
+
+    private static func unchecked(_ placement: String, because error: any Error) -> Diagnosis.Finding {
+        Diagnosis.Finding(
+            .note, .export, placement.isEmpty ? "federation" : placement,
+            "not checked for statements that hide audit records: \(error)",
+            advice: "run 'claviger doctor' as an operator while the placements serve", placement: placement)
     }
 }

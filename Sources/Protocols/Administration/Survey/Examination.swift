@@ -63,8 +63,7 @@ package struct Examination {
         for (index, node) in health.nodes.enumerated() where node.silence == nil && node.report == nil {
             health.nodes[index].facts.foreignAuthorities = await foreignAuthorities(of: node.name, client)
         }
-        health.policyFindings = await NarrowingForbid.findings(
-            in: survey.federation.placements.map(\.name), atFeatureLevel: health.featureLevel, by: client)
+        health.policyFindings = await NarrowingForbid.findings(atFeatureLevel: health.featureLevel, by: client)
         return health
     }
 
