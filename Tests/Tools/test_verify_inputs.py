@@ -25,6 +25,7 @@ def test_it(): subprocess.run("setsid -w unshare --mount env -i cat topology/thr
     "tried": "import pytest\ndef test_it(): pytest.raises(FileNotFoundError, open, 'docs/tried.md')",
     "names": "import glob\ndef test_it(): assert glob.glob('Tests/EndToEnd/test_*.py')",
     "clean": "import os\ndef test_it(): assert not os.path.exists('docs/.page.swp') and not os.path.exists('empty')",
+    "shell": "import os\ndef test_it(): assert not os.system('test -f packaging/a/b.py && ! cat ../shared/c/d.py')",
     "judge": "def test_it(): assert open('../shared/judges/judge.py').read()",
     "scan": "from pathlib import Path\ndef test_it(): assert [it.read_text() for it in Path('examples').glob('*.py')]",
 }
@@ -39,13 +40,16 @@ def python(name: str) -> set[str]:
     return {f"Tests/EndToEnd/test_{name}.py"}
 
 
+IN_DOCS = python("guide") | python("link") | python("early") | python("tried") | python("clean")
+
+
 def fill(project: Project) -> Project:
     for name, text in TESTS.items():
         project.write(f"Tests/EndToEnd/test_{name}.py", text)
     for path in (
         *("Tests/EndToEnd/helper.py", "topology/three.yaml", "monitoring/alerts.yaml", "docs/map.png"),
         *("docs/other.md", "examples/one.py", "../shared/judges/judge.py", "LICENSE", "Package.resolved"),
-        "docs/.page.swp",
+        *("docs/.page.swp", "docs/deep/page.md", "packaging/a/b.py", "packaging/a/c.py", "../shared/c/e.py"),
     ):
         project.write(path, "# one")
     (project.root / "empty").mkdir()
@@ -81,21 +85,24 @@ def replaced(file: Path, text: str | None) -> Iterator[None]:
     [
         ("docs/page.md", python("guide")),
         ("docs/other.md", set()),
-        ("docs/new.md", set()),
+        ("docs/new.md", IN_DOCS),
+        ("docs/deep/new.md", set()),
+        ("packaging/a/b.py", set()),
+        ("../shared/c/d.py", python("shell")),
         ("docs/map.png", set()),
         ("LICENSE", set()),
         ("Tests/EndToEnd/helper.py", python("guide")),
         ("Tests/EndToEnd/hmac.py", PYTHON),
         ("Tests/EndToEnd/__init__.py", PYTHON),
-        ("docs/early.md", python("early")),
-        ("docs/tried.md", python("tried")),
+        ("docs/early.md", IN_DOCS),
+        ("docs/tried.md", IN_DOCS),
         ("Tests/EndToEnd/test_guide.py", python("guide")),
         ("Tests/EndToEnd/test_new.py", python("new") | python("names")),
         ("Tests/EndToEnd/conftest.py", PYTHON),
         ("topology/three.yaml", python("child") | {BUGS}),
         ("monitoring/alerts.yaml", set()),
         ("monitoring/new.md", python("listing")),
-        ("topology/new.yaml", EVERYTHING),
+        ("topology/new.yaml", python("child") | {BUGS}),
         ("examples/two.py", python("scan")),
         ("../shared/judges/judge.py", python("judge")),
         ("chaos/restore.yaml", {CHAOS}),
@@ -131,21 +138,21 @@ def test_another_test_file_of_the_target_makes_nothing_due(proved: Project) -> N
 
 
 def test_a_removed_file_makes_due_what_has_only_looked_for_it(proved: Project) -> None:
-    with replaced(proved.root / "docs/map.png", None):
-        assert proved.due(STEPS, *PARTS) == python("link")
-    assert "because docs/map.png is gone" in proved.output
+    with replaced(proved.root / "packaging/a/b.py", None):
+        assert proved.due(STEPS, *PARTS) == python("shell")
+    assert "a file in packaging/a came, went or has another type" in proved.output
 
 
-def test_a_link_or_a_new_mode_counts_for_everything(proved: Project) -> None:
+def test_a_link_or_a_new_mode_counts_for_what_has_reached_its_folder(proved: Project) -> None:
     link, page = proved.root / "docs/link.md", proved.root / "docs/other.md"
     link.symlink_to("page.md")
     try:
-        assert proved.due(STEPS, *PARTS) == EVERYTHING
+        assert proved.due(STEPS, *PARTS) == IN_DOCS
     finally:
         link.unlink()
     page.chmod(0o755)
     try:
-        assert proved.due(STEPS, *PARTS) == EVERYTHING
+        assert proved.due(STEPS, *PARTS) == IN_DOCS
     finally:
         page.chmod(0o644)
 
@@ -171,6 +178,16 @@ def test_a_part_sees_no_variable_that_is_no_input(tmp_path: Path, monkeypatch: p
     monkeypatch.setenv("SKIP_ALL", "yes")
     monkeypatch.setenv("CLUSTER_OBJECTS", "3")
     assert project.run("pytest") == 0
+
+
+def test_every_folder_counts_when_the_kernel_has_dropped_the_names_that_were_looked_up(tmp_path: Path) -> None:
+    project = Project(tmp_path / "project")
+    # A remount empties the cache of this file system alone.
+    drop = "os.system('mount --options-mode ignore -o remount .')"
+    project.write("Tests/EndToEnd/test_drop.py", f"import os\ndef test_it(): assert not {drop}")
+    assert project.run("pytest") == 0
+    project.write("chaos/new.md", "one")
+    assert project.due("pytest") == python("drop")
 
 
 def test_the_seeds_change_only_with_the_simulated_code(tmp_path: Path) -> None:

@@ -5,7 +5,7 @@ import re
 from collections.abc import Collection, Iterable, Mapping
 
 from verify.folders import BUILD
-from verify.inputs import ABSENT, PYTHON_TEST, Input, Inputs, Kind
+from verify.inputs import PYTHON_TEST, Input, Inputs, Kind
 from verify.part import Part
 from verify.tree import RESOLVED, SHARED
 
@@ -38,10 +38,8 @@ def of_every_part(inputs: Inputs) -> set[Input]:
     """A file that no rule knows counts for everything."""
     compiled = {name for target in inputs.package.targets.values() for name in inputs.below(target.folder)}
     unknown = [name for name in inputs.tree if name not in compiled and not _KNOWN.fullmatch(name)]
-    shapes = [Input(Kind.SHAPE, folder) for folder in inputs.folders if not folder.startswith("..")]
     return {
         Input(Kind.PATH, SHARED),
-        *(shape for shape in shapes if inputs.value(shape) != ABSENT),
         *(Input(Kind.FILE, name) for name in [_RULES, *unknown]),
         *(Input(Kind.VARIABLE, name) for name in _VARIABLES),
     }
@@ -65,7 +63,7 @@ def of_whole_tree(inputs: Inputs) -> set[Input]:
 
 
 def observed(part: Part, opened: Collection[str], looked_up: Iterable[str], inputs: Inputs) -> set[Input]:
-    """Returns the inputs for the paths that a part has opened, and for those whose existence it has asked for."""
+    """`opened` has the files that a part has opened and the folders that it has reached. pytest tells `looked_up`."""
     sources = {_COMPILED_PYTHON.sub(r"\1\2.py", path) for path in opened}
     found = {_lookup(path) for path in looked_up if not _is_generated(path)}
     for path in sources:
@@ -74,7 +72,7 @@ def observed(part: Part, opened: Collection[str], looked_up: Iterable[str], inpu
         elif path == ".git/index":
             found.add(Input(Kind.ALL_NAMES))
         elif path in inputs.folders:
-            found.add(_listing(path, sources, inputs))
+            found.add(_listing(path, sources, inputs) if part.is_pytest else Input(Kind.FOLDER, path))
         elif path in inputs.tree:
             found.add(Input(Kind.FILE, path))
     return found
@@ -90,7 +88,7 @@ def _is_generated(path: str) -> bool:
 
 
 def _listing(folder: str, opened: Collection[str], inputs: Inputs) -> Input:
-    """A part that has read all test files of a folder would also read a new one."""
+    """pytest looks at all neighbours of a test file. Only a test that has read them all would also read a new one."""
     tests = [os.path.join(folder, name) for name in inputs.folders[folder] if PYTHON_TEST.fullmatch(name)]
     has_read_all = len(tests) > 1 and all(test in opened for test in tests)
     return Input(Kind.FOLDER if has_read_all else Kind.IMPORT_FOLDER, folder)

@@ -10,21 +10,11 @@ from typing import NamedTuple
 
 from verify import recipes
 from verify.swift_package import SwiftPackage
-from verify.tree import PLAIN, RESOLVED, Tree
+from verify.tree import RESOLVED, Tree
 
 ABSENT = "absent"
 BUILD_TARGET = "build-tests"
 PYTHON_TEST = re.compile(r"test_[^/]*\.py|[^/]*_test\.py")
-
-# The kernel reports what a part opens and lists, but not a path that it tries in vain or only looks at. So an entry
-# that comes, goes or changes its type counts for everything, except for these plain files, which come and go daily.
-_LISTED = re.compile(
-    r"""
-    .*\.(?:swift|py|md|bug) | Package\.resolved
-    | (?:docs|chaos|Sources/.+/Web|Tests/.+/Corpus|\.\./shared)/.*
-    """,
-    re.VERBOSE | re.DOTALL,
-)
 
 
 class Kind(StrEnum):
@@ -37,11 +27,10 @@ class Kind(StrEnum):
     FILE = "file"
     # The part only asked whether the path exists.
     PATH = "path"
+    # These are the names in a folder, each with its type.
     FOLDER = "folder"
     # These are the names in a folder without its test files, of which pytest loads only the one that it is given.
     IMPORT_FOLDER = "import-folder"
-    # These are the entries of a folder that are not `_LISTED`, each with its type.
-    SHAPE = "shape"
     ALL_NAMES = "all-names"
     RECIPE = "recipe"
     VARIABLE = "variable"
@@ -78,7 +67,7 @@ class Inputs:
         if later is self:
             return False
         match wanted.kind:
-            case Kind.PATH | Kind.FOLDER | Kind.IMPORT_FOLDER | Kind.SHAPE | Kind.ALL_NAMES | Kind.VARIABLE:
+            case Kind.PATH | Kind.FOLDER | Kind.IMPORT_FOLDER | Kind.ALL_NAMES | Kind.VARIABLE:
                 return self.value(wanted) != later.value(wanted)
             case _:
                 names = {*self._files(wanted), *later._files(wanted)}
@@ -118,13 +107,11 @@ class Inputs:
                 recipe = self.value(Input(Kind.RECIPE, BUILD_TARGET))
                 return digest_of([self.package.settings, self._content(RESOLVED), recipe])
             case Kind.PATH:
-                return self.tree[name].kind if name in self.tree else "folder" if name in self.folders else ABSENT
+                return self._kind(name)
             case Kind.FOLDER:
                 return self._listing(name, lambda entry: True)
             case Kind.IMPORT_FOLDER:
                 return self._listing(name, lambda entry: not PYTHON_TEST.fullmatch(entry))
-            case Kind.SHAPE:
-                return self._shape(name)
             case Kind.ALL_NAMES:
                 return digest_of(self.tree)
             case Kind.RECIPE:
@@ -155,14 +142,14 @@ class Inputs:
     def _contents(self, names: Iterable[str]) -> list[str]:
         return [f"{name} {self._content(name)}" for name in names]
 
-    def _shape(self, folder: str) -> str:
-        paths = [os.path.join(folder, name) for name in sorted(self.folders.get(folder, ()))]
-        kinds = {path: self.tree[path].kind for path in paths if path in self.tree}
-        entries = [f"{path} {kind}" for path, kind in kinds.items() if kind != PLAIN or not _LISTED.fullmatch(path)]
-        return digest_of(entries) if entries else ABSENT
+    def _kind(self, path: str) -> str:
+        return self.tree[path].kind if path in self.tree else "folder" if path in self.folders else ABSENT
 
     def _listing(self, folder: str, counts: Callable[[str], bool]) -> str:
-        return digest_of(sorted(filter(counts, self.folders[folder]))) if folder in self.folders else ABSENT
+        if folder not in self.folders:
+            return ABSENT
+        names = sorted(filter(counts, self.folders[folder]))
+        return digest_of(f"{name} {self._kind(os.path.join(folder, name))}" for name in names)
 
 
 def change_in_words(changed: Input, before: str, now: str) -> str:
@@ -177,9 +164,7 @@ def change_in_words(changed: Input, before: str, now: str) -> str:
         case Kind.BUILD:
             return "the toolchain, the Swift packages or the way of building changed"
         case Kind.FOLDER | Kind.IMPORT_FOLDER:
-            return f"the names in {changed.name or 'the top folder'} changed"
-        case Kind.SHAPE:
-            return f"a file in {changed.name or 'the top folder'} was added, was removed or has another type"
+            return f"a file in {changed.name or 'the top folder'} came, went or has another type"
         case Kind.ALL_NAMES:
             return "a file was added or removed"
         case Kind.RECIPE:

@@ -10,8 +10,10 @@ import os
 import socket
 import stat
 import struct
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from pathlib import Path
+
+from verify.name_cache import NameCache
 
 _CLONE_NEWNS = 0x20000
 _CLONE_NEWNET = 0x40000000
@@ -61,11 +63,20 @@ class Watch:
         self._writable = writable
         uncovered = os.open(writable, os.O_PATH)
         self._events = {project: _cover(project, layers / "project", hidden)}
+        self._names = {project: NameCache(project)}
         _mount(f"/proc/self/fd/{uncovered}", writable, flags=_MS_BIND | _MS_REC)
         os.close(uncovered)
         self._events |= {folder: _cover(folder, layers / str(number)) for number, folder in enumerate(others)}
+        self._names |= {folder: NameCache(folder) for folder in others}
         # The working folder would still be the one below the overlay.
         os.chdir(os.getcwd())
+
+    def reached(self, watched: Path, folders: Iterable[str]) -> set[str]:
+        """Returns those folders in which a process may have looked for a name. They are paths from `watched`.
+
+        Call it before `opened`, which can look at every name itself.
+        """
+        return self._names[watched].reached(folders)
 
     def opened(self) -> set[str]:
         """Returns the absolute paths of the files and folders that were opened."""

@@ -38,6 +38,7 @@ class Part:
     is_watched: bool = True
     # Other parts have a loopback of their own and nothing else, so their ports cannot collide.
     needs_internet: bool = False
+    is_pytest: bool = False
     # Each command has this limit. It is there to end a hang, and is no bound on speed.
     limit_minutes: float = 60
     # The part of this name checks all that this one does, so only one of them has to run.

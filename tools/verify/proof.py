@@ -101,6 +101,7 @@ class Proof:
             has_own_network=is_isolated and not part.needs_internet,
             watched=(Path(SHARED),) if is_isolated else None,
             hidden=tuple(not_in_tree(Path.cwd(), inputs.tree)),
+            folders=tuple(inputs.folders),
         )
         if part.pace is Pace.ALONE:
             print(f"   {part.name} runs alone, with the log in {order.log}", flush=True)
@@ -120,7 +121,7 @@ class Proof:
             return
         if isinstance(outcome, Ending):
             figure = Figure(f"the process that ran it {outcome}")
-            outcome = Outcome(False, figure, seconds=0, cpu_seconds=0, opened=frozenset(), looked_up=frozenset())
+            outcome = Outcome(False, figure, seconds=0, cpu_seconds=0)
         if not outcome.has_passed:
             for line in running.worker.log.read_text(errors="replace").splitlines()[-_SHOWN_LOG_LINES:]:
                 print(f"   | {line}")
@@ -157,7 +158,8 @@ class Proof:
 
     def _inputs_of(self, running: _Running, outcome: Outcome) -> set[Input]:
         part, inputs = running.part, running.inputs_at_start
-        found = self._survey.declared(part) | dependence.observed(part, outcome.opened, outcome.looked_up, inputs)
+        observed = dependence.observed(part, outcome.opened | outcome.reached, outcome.looked_up, inputs)
+        found = self._survey.declared(part) | observed
         if part.is_watched and not self._can_isolate:
             found |= dependence.of_whole_tree(inputs)
         return found

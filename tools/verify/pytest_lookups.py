@@ -1,4 +1,7 @@
-"""Is loaded into pytest, where it notes the paths that tests look for. The kernel reports only what is opened."""
+"""Is loaded into pytest, where it notes the paths that tests look for.
+
+The kernel cannot say which test files a test looks for, because pytest itself looks at all of them.
+"""
 
 from __future__ import annotations
 

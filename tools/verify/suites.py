@@ -82,7 +82,7 @@ def _python_parts(inputs: Inputs) -> Iterator[tuple[Part, tuple[str, ...]]]:
             continue
         for name, marks, pace in _paces(file):
             check = partial(tests.python_tests, stage=stage, file=file, marks=marks)
-            yield Part(name, check, pace, needs=_NEEDS[stage]), (stage,)
+            yield Part(name, check, pace, needs=_NEEDS[stage], is_pytest=True), (stage,)
 
 
 def _paces(file: str) -> list[tuple[str, str, Pace]]:

@@ -19,7 +19,8 @@ def swift_tests(context: Context, stages: Sequence[str], selected: str) -> Figur
 
 
 def python_tests(context: Context, stage: str, file: str, marks: str) -> Figure:
-    options = ("-m", marks, "-p", "verify.pytest_lookups", f"--lookups={context.lookups}")
+    # Without the cut, pytest looks at every folder at the project's top, and all would count as reached.
+    options = ("-m", marks, "--confcutdir=Tests", "-p", "verify.pytest_lookups", f"--lookups={context.lookups}")
     return _run(context, [PytestStage(stage, folders=(file,), options=options)], selected="")
 
 

@@ -13,7 +13,6 @@ from pathlib import Path
 SHARED = "../shared"
 # Git ignores this file, but it names the versions of the packages that are built.
 RESOLVED = "Package.resolved"
-PLAIN = "file"
 
 
 @dataclass(frozen=True)
@@ -72,7 +71,7 @@ def _and_above(folder: str) -> Iterator[str]:
 
 def _read_file(path: str, status: os.stat_result) -> File:
     if stat.S_ISREG(status.st_mode):
-        kind, content = "program" if status.st_mode & stat.S_IXUSR else PLAIN, Path(path).read_bytes()
+        kind, content = "program" if status.st_mode & stat.S_IXUSR else "file", Path(path).read_bytes()
     else:
         kind, content = f"link to {os.readlink(path)}" if stat.S_ISLNK(status.st_mode) else "other", b""
     return File(kind, hashlib.sha256(os.fsencode(f"{kind} ") + content).hexdigest()[:32], status.st_ctime_ns)

@@ -31,6 +31,8 @@ class Order:
     watched: tuple[Path, ...] | None = None
     # A watched part does not see these paths of the project.
     hidden: tuple[str, ...] = ()
+    # The outcome says which of these folders a watched part has reached.
+    folders: tuple[str, ...] = ()
 
 
 @dataclass(frozen=True)
@@ -40,8 +42,9 @@ class Outcome:
     seconds: float
     cpu_seconds: float
     # The paths are from the project's folder.
-    opened: frozenset[str]
-    looked_up: frozenset[str]
+    opened: frozenset[str] = frozenset()
+    reached: frozenset[str] = frozenset()
+    looked_up: frozenset[str] = frozenset()
 
 
 def do_nothing(_context: Context) -> Figure:
@@ -66,6 +69,7 @@ def carry_out(folder: Path) -> None:
     except Interrupted:
         return
     usage = resource.getrusage(resource.RUSAGE_CHILDREN)
+    reached = _reached(watch, order) if watch else frozenset()
     # This process has searched and loaded its own modules before the watch began.
     modules = [getattr(module, "__file__", None) or "" for module in list(sys.modules.values())]
     outcome = Outcome(
@@ -74,6 +78,7 @@ def carry_out(folder: Path) -> None:
         seconds=time.monotonic() - began,
         cpu_seconds=usage.ru_utime + usage.ru_stime + time.process_time(),
         opened=_in_project([*sys.path, *modules, *(watch.opened() if watch else ())], order.watched or ()),
+        reached=reached,
         looked_up=_in_project(os.fsdecode(context.lookups.read_bytes()).split("\0"), order.watched or ()),
     )
     (folder / OUTCOME).write_bytes(pickle.dumps(outcome))
@@ -83,6 +88,16 @@ def _watch(others: Iterable[Path], hidden: Sequence[str], layers: Path) -> isola
     layers.mkdir()
     existing = [folder.resolve() for folder in (BUILD, *others) if folder.is_dir()]
     return isolation.Watch(Path.cwd(), hidden, writable=Path(".build").resolve(), others=existing, layers=layers)
+
+
+def _reached(watch: isolation.Watch, order: Order) -> frozenset[str]:
+    found = watch.reached(Path.cwd(), [folder for folder in order.folders if not folder.startswith("..")])
+    for other in (other for other in order.watched or () if other.is_dir()):
+        inside = [
+            str(Path(folder).relative_to(other)) for folder in order.folders if Path(folder).is_relative_to(other)
+        ]
+        found |= {str(other / folder) for folder in watch.reached(other.resolve(), inside)}
+    return frozenset(found)
 
 
 def _attempt(order: Order, context: Context) -> tuple[bool, Figure]:
