@@ -63,7 +63,8 @@ struct FederationCommand: ParsableCommand {
         func run() async throws {
             let (answer, findings) = try await federation.use { client in
                 let answer = try await client.upgradeCluster(dryRun: dryRun)
-                return (answer, await NarrowingForbid.findings(atFeatureLevel: answer.formerLevel, by: client))
+                let findings = await NarrowingForbid.findings(atFeatureLevel: answer.formerLevel, by: client)
+                return (answer, findings)
             }
             for finding in findings {
                 Invocation.notify(
