@@ -91,7 +91,8 @@ def test_rsyslog_behind_haproxy_stores_a_record_above_its_size_limit(exporter: E
 
 def test_rsyslog_that_refuses_the_sender_gets_no_credit(exporter: Exporter, start: Start) -> None:
     port = exporter.federation.ports.reserve()
-    start("rsyslogd", port, "$AllowedSender TCP, 127.0.0.9\n" + rsyslog(port, exporter.folder / "messages"))
+    # Without the prefix length, rsyslogd 8.2302 aborts in its parser if the folder's path has certain lengths.
+    start("rsyslogd", port, "$AllowedSender TCP, 127.0.0.9/32\n" + rsyslog(port, exporter.folder / "messages"))
 
     for _ in range(20):
         result = exporter.run("--syslog", f"127.0.0.1:{port}", "--syslog-plain")
