@@ -25,6 +25,7 @@ from verify.table import table
 from verify.tree import commit, read_tree
 
 _REFUSED = 2
+_NAMED_RECORDS = 5
 _CORES = len(os.sched_getaffinity(0))
 
 
@@ -76,7 +77,9 @@ def _prove(arguments: argparse.Namespace, records: Records, capacity: Capacity) 
     write_atomically(PLAN, plan(survey, steps, capacity, names_all=True))
     print(plan(survey, steps, capacity, names_all=False), flush=True)
     if records.damaged:
-        print(f"verify: these records are damaged, so their parts are repeated: {', '.join(records.damaged)}")
+        further = len(records.damaged) - _NAMED_RECORDS
+        names = ", ".join(records.damaged[:_NAMED_RECORDS]) + (f", and {further} more" if further > 0 else "")
+        print(f"verify: these records are damaged, so their parts are repeated: {names}")
 
     proof = Proof(survey, records, capacity, signals)
     if due := survey.due(steps):
