@@ -104,6 +104,34 @@ def federation(start_federation) -> Federation:
     return start_federation(ROOT / "topology/three.yaml")
 
 
+@pytest.fixture
+def ciphertext(federation) -> bytes:
+    """Of a key that every node of `federation` has."""
+    from disasters import NORTH, at, create_key, insist
+
+    sealed = create_key(federation)
+    insist(federation, "decrypt", *at(federation, NORTH), stdin=sealed)
+    return sealed
+
+
+@pytest.fixture
+def four(start_federation, tmp_path) -> Federation:
+    """Three holders with a key, and a spare node, for this test alone."""
+    from disasters import start_with_spare
+
+    return start_with_spare(start_federation, tmp_path)
+
+
+@pytest.fixture
+def six(start_federation, tmp_path) -> Federation:
+    """Three holders with a key, and three learners that hold the placement `us`, for this test alone."""
+    from disasters import NORTH, US, at, create_key, insist, start_with_learners
+
+    federation = start_with_learners(start_federation, tmp_path, US)
+    insist(federation, "decrypt", *at(federation, NORTH), stdin=create_key(federation))
+    return federation
+
+
 @pytest.fixture(scope="session")
 def vault_site(programs, request, tmp_path_factory) -> VaultSite:
     """Three nodes with HTTP ports that hold `eu` and `bank`, for all tests of the Vault API that leave nodes alone."""

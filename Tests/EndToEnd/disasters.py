@@ -122,10 +122,15 @@ def data_of(federation: Federation, node: str) -> Path:
     return federation.directory / "nodes" / node / "data"
 
 
+def recover(federation: Federation, *placements: str) -> None:
+    """Recovers the directory, and then these placements."""
+    for group in ("--directory", *placements):
+        insist(federation, "placement", "recover", group, "--yes")
+
+
 def give_up_west_and_central(federation: Federation) -> None:
     federation.kill(WEST, CENTRAL)
-    insist(federation, "placement", "recover", "--directory", "--yes")
-    insist(federation, "placement", "recover", "eu", "--yes")
+    recover(federation, "eu")
 
 
 def start_with_spare(start_federation: Callable[[Path], Federation], tmp_path: Path) -> Federation:

@@ -38,7 +38,7 @@ def _parser() -> argparse.ArgumentParser:
     parser.add_argument(
         "--jobs",
         type=count,
-        default=min(2 * _CORES + 1, 16),
+        default=min(3 * _CORES, 16),
         help="how many parts that wait run at a time (default: %(default)s)",
     )
     action = parser.add_mutually_exclusive_group()

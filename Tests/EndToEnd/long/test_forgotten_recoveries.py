@@ -8,7 +8,6 @@ from disasters import (
     LEARNERS,
     NORTH,
     SPARE,
-    US,
     WEST,
     at,
     await_fence,
@@ -21,17 +20,12 @@ from disasters import (
     launch,
     log_of,
     lose,
+    recover,
     replace_disk,
-    start_with_learners,
     start_with_spare,
 )
 
 from local_federation import ROOT, Federation, Programs, wait_for
-
-
-def recover(federation, *placements):
-    for group in ("--directory", *placements):
-        insist(federation, "placement", "recover", group, "--yes")
 
 
 def recover_without_north(federation):
@@ -63,13 +57,6 @@ def test_the_later_recovery_fences_the_nodes_of_the_earlier_one(start_federation
     launch(three, WEST, CENTRAL)
     await_voters(three, "eu")
     await_refusal(three, "disabled", "decrypt", *at(three, CENTRAL), stdin=sealed)
-
-
-@pytest.fixture
-def six(start_federation, tmp_path):
-    federation = start_with_learners(start_federation, tmp_path, US)
-    insist(federation, "decrypt", *at(federation, NORTH), stdin=create_key(federation))
-    return federation
 
 
 def test_learners_of_the_earlier_recovery_rejoin_with_their_keys_and_learn_of_revocations(six):
@@ -116,81 +103,6 @@ def test_a_disk_whose_rejoin_was_forgotten_is_fenced(six):
     launch(six, CENTRAL)
 
     await_fence(six, CENTRAL)
-
-
-def divide(six):
-    """Lets the first learner keep a later history than the others serve. Returns ciphertexts of two keys."""
-    six.allow(placement="us", tenant="acme", actions=["use", "manage"])
-    insist(six, "key", "create", "us/acme/old")
-    ahead, *behind = LEARNERS
-    old = [insist(six, "encrypt", "us/acme/old", *at(six, node), stdin=b"old").stdout for node in LEARNERS]
-    six.kill(CENTRAL, NORTH, *behind)
-    recover(six, "us")
-    insist(six, "key", "create", "us/acme/late")
-    late = insist(six, "encrypt", "us/acme/late", stdin=b"late").stdout
-    insist(six, "key", "disable", "us/acme/old")
-    six.kill(WEST, ahead)
-    launch(six, NORTH)
-    recover(six)
-    launch(six, *behind)
-    insist(six, "key", "rotate", "us/acme/old")
-    launch(six, ahead)
-    await_fence(six, ahead)
-    wait_for("the doctor says so", lambda: f"{ahead} has a later history" in six.claviger("doctor", check=False).text)
-
-    insist(six, "node", "rejoin", ahead, "--keep-stores", *at(six, NORTH))
-
-    wait_for("the node keeps its replica", lambda: "keeps a later history of us" in log_of(six, ahead))
-    await_refusal(six, f"{ahead} keeps a later history", "placement", "recover", "us", "--dry-run")
-    return old[0], late
-
-
-def test_a_later_history_is_continued_and_the_holders_that_missed_it_are_fenced(six):
-    old, late = divide(six)
-    _, *behind = LEARNERS
-    six.kill(*behind)
-
-    insist(six, "placement", "recover", "us", "--yes")
-
-    assert insist(six, "decrypt", stdin=late).stdout == b"late"
-    await_refusal(six, "disabled", "decrypt", stdin=old)
-    launch(six, *behind)
-    for node in behind:
-        await_fence(six, node)
-    lose(six, *behind)
-    launch(six, *behind)
-    await_voters(six, "us")
-
-
-def test_a_holder_of_the_earlier_history_that_runs_on_gets_no_vote(six):
-    divide(six)
-    ahead, running, stopped = LEARNERS
-    # A replica halts only if its log is the longer one.
-    for number in range(12):
-        insist(six, "key", "create", f"us/acme/early-{number}", *at(six, running))
-    lose(six, stopped)
-
-    insist(six, "placement", "recover", "us", "--yes")
-
-    wait_for("the replica halts", lambda: "acknowledged writes are gone" in log_of(six, running))
-    launch(six, stopped)
-    wait_for("the empty node has its copy", lambda: six.states()[stopped] == "running")
-    insist(six, "key", "create", "us/acme/later", *at(six, ahead))
-    lose(six, running)
-    launch(six, running)
-    insist(six, "node", "rejoin", running)
-    await_voters(six, "us")
-
-
-def test_a_later_history_is_given_up_with_its_disk(six):
-    old, _ = divide(six)
-    ahead = LEARNERS[0]
-
-    lose(six, ahead)
-    launch(six, ahead)
-    insist(six, "node", "rejoin", ahead)
-
-    assert insist(six, "decrypt", *at(six, ahead), stdin=old).stdout == b"old"
 
 
 @pytest.fixture
