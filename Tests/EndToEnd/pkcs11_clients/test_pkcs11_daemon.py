@@ -4,6 +4,7 @@ import socket
 from contextlib import ExitStack
 
 import pytest
+from audit_searches import records
 from console_pages import MARKUP, assert_no_markup, call_as_operator, column, create_keys
 from cryptography.hazmat.primitives import serialization
 from pkcs11_site import CKM, CKO, CKR, PIN, Host, Refused, Token, certificate_for, der, verify_ecdsa
@@ -66,6 +67,20 @@ def test_the_token_shows_only_its_own_keys_on_all_pages(token, host):
     ]:
         with pytest.raises(Refused, match=f"^{name}$"):
             host.generate(*arguments, **private)
+
+
+def test_a_search_does_not_page_through_keys_that_the_token_hides(token, host):
+    def calls_of_a_search():
+        lists = f"search eu --principal {token.principal} --action listKeys"
+        before = len(records(token.federation, lists))
+        host.find(CLASS=CKO.PRIVATE_KEY)
+        return len(records(token.federation, lists)) - before
+
+    usual = calls_of_a_search()
+    hidden = [f"{token.tenant}/api-{number:03}" for number in range(130)]
+    create_keys(token.federation, hidden, "--algorithm", "ecdsa-p256")
+
+    assert calls_of_a_search() == usual > 0
 
 
 def test_a_request_without_the_library_reaches_only_the_named_version_of_a_shown_key(token):
