@@ -364,6 +364,18 @@ let package = Package(
                 "ProgramSupport", "Sovereignty", "TimeFormats", "Topology", "Verification", "YAMLGuard", arguments, nio,
                 "KeyFormats", asn1, crypto, x509, "TraceContext", "PolicyText",
             ]),
+        .target(
+            name: "BackupJobs",
+            dependencies: [
+                "Administration", "AuditFormats", "Backup", "Bytes", "ClientAPI", "Files", "KeyCrypto", "KeyModel",
+                "ObjectStorage", "ProgramSupport", "Sovereignty", "YAMLGuard", nio, protobuf,
+            ]),
+        .target(
+            name: "AuditExport",
+            dependencies: [
+                "Addressing", "Administration", "AuditFormats", "Bytes", "ClientAPI", "Files", "HTTPClient",
+                "KeyCrypto", "ProgramSupport", "Transport", nio, nioHTTP1, nioPosix, nioSSL,
+            ]),
         .target(name: "CConsoleFiles", exclude: ["Web"]),
         .target(
             name: "ConsoleServer",
@@ -478,7 +490,7 @@ let package = Package(
         .executableTarget(
             name: "claviger",
             dependencies: [
-                "Administration", "ConsoleServer", "PKCS11Daemon", "CacheSidecar",
+                "Administration", "AuditExport", "BackupJobs", "ConsoleServer", "PKCS11Daemon", "CacheSidecar",
                 "KubernetesSetup", "KubernetesKMS", "KubernetesRewrite", "KubernetesStorage",
                 "Bytes", "Addressing", "Files", "Transport", "UnaryGRPC", "ClientAPI", "ProgramSupport", "Topology",
                 "Identity", "Authority", "LocalDeployment", "Verification", "Sovereignty", "Telemetry", "Enrollment",
@@ -706,7 +718,8 @@ let rooms: KeyValuePairs = [
         "TransitOperations", "LeaseOperations",
     ],
     "Sources/Protocols": [
-        "Administration", "CConsoleFiles", "ConsoleServer", "CPKCS11Module", "PKCS11Daemon",
+        "Administration", "AuditExport", "BackupJobs", "CConsoleFiles", "ConsoleServer", "CPKCS11Module",
+        "PKCS11Daemon",
         "EtcdAPI", "KubernetesRewrite", "KubernetesSetup", "KubernetesStorage",
         "ClavigerClient", "ClientAPI", "Enrollment", "KubernetesKMS", "NodeEndpoints", "SealControl", "Signer",
         "ClientSigning", "Serving", "AWSKMS", "FailoverProxy", "HTTPEndpoints", "HTTPFormats", "VaultAPI",

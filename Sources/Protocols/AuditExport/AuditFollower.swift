@@ -1,13 +1,13 @@
-import Administration
+package import Administration
 import AuditFormats
 import Bytes
-import ClientAPI
+package import ClientAPI
 import FoundationEssentials
 import ProgramSupport
 
 /// Delivers what is new in the logs of nodes. The cursor and the metrics move only behind a confirmed delivery, so no
 /// record is skipped.
-struct AuditFollower {
+package struct AuditFollower {
     /// How far a log is delivered if the destination confirms what it was handed.
     private struct Advance {
         var place: AuditCursor.Place
@@ -52,24 +52,24 @@ struct AuditFollower {
     let client: FailoverClient
     let request: AuditSource.Request
     let destination: any AuditDestination
-    var cursor = AuditCursor()
-    var cursorPath: String?
-    var metrics = ExportMetrics()
+    package var cursor = AuditCursor()
+    package var cursorPath: String?
+    package var metrics = ExportMetrics()
     /// Whether a log that the cursor does not know is followed from its end.
-    var beginsAtEnd = false
+    package var beginsAtEnd = false
     /// Whether the user is told which records the logs lack.
-    var notesGaps = false
+    package var notesGaps = false
     private var unconfirmed: [AuditSource: Advance] = [:]
     private var troubles: [AuditSource: Trouble] = [:]
 
-    init(client: FailoverClient, request: AuditSource.Request, destination: any AuditDestination) {
+    package init(client: FailoverClient, request: AuditSource.Request, destination: any AuditDestination) {
         self.client = client
         self.request = request
         self.destination = destination
     }
 
     /// Delivers what the logs have now. Returns the failures of nodes, and throws those of the destination.
-    mutating func catchUp(with sources: [AuditSource]) async throws -> SourceFailures {
+    package mutating func catchUp(with sources: [AuditSource]) async throws -> SourceFailures {
         var failures = SourceFailures()
         do {
             for source in sources {
@@ -87,7 +87,7 @@ struct AuditFollower {
     /// no waiting mends ends it.
     ///
     /// Each log is read by a task of its own, so that a silent node delays the records of no other.
-    mutating func follow(_ scope: AuditScope, from first: [AuditSource]) async throws {
+    package mutating func follow(_ first: [AuditSource], of placement: String?, at nodes: [String]) async throws {
         try await withThrowingTaskGroup(of: Event.self) { tasks in
             defer { tasks.cancelAll() }
             var sources = first
@@ -95,7 +95,7 @@ struct AuditFollower {
             var due: [AuditSource: ContinuousClock.Instant] = [:]
             let client = client
             tasks.addTask { try await Self.tick() }
-            tasks.addTask { try await Self.survey(scope, by: client) }
+            tasks.addTask { try await Self.survey(placement, at: nodes, by: client) }
             while true {
                 for source in sources where reading.insert(source).inserted {
                     let start = max(troubles[source]?.retry ?? .now, due[source] ?? .now)
@@ -113,7 +113,7 @@ struct AuditFollower {
                 case .survey(let found):
                     sources = found ?? sources
                     metrics.report(on: sources)
-                    tasks.addTask { try await Self.survey(scope, by: client) }
+                    tasks.addTask { try await Self.survey(placement, at: nodes, by: client) }
                 case .tick, nil:
                     try metrics.write()
                     tasks.addTask { try await Self.tick() }
@@ -141,9 +141,11 @@ struct AuditFollower {
         }
     }
 
-    private static func survey(_ scope: AuditScope, by client: FailoverClient) async throws -> Event {
+    private static func survey(_ placement: String?, at nodes: [String], by client: FailoverClient) async throws
+        -> Event
+    {
         try await Task.sleep(for: housekeeping)
-        return .survey(try? await scope.sources(by: client))
+        return .survey(try? await AuditSource.all(of: placement, at: nodes, by: client))
     }
 
     private static func tick() async throws -> Event {

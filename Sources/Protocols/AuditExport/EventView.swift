@@ -1,11 +1,11 @@
-import Administration
-import AuditFormats
+package import Administration
+package import AuditFormats
 import ClientAPI
 import Glibc
 import ProgramSupport
 
 /// Prints one line for each event, in the order of time. As a destination it goes on with the events that follow.
-final class EventView: AuditDestination {
+package final class EventView: AuditDestination {
     /// Several rounds of a follower, so that every holder has been asked since it wrote its record.
     private static let delay = Duration.milliseconds(2500)
     /// Lines are written in pieces of about this many bytes.
@@ -17,22 +17,22 @@ final class EventView: AuditDestination {
     private var live = LiveEvents()
     private var buffer: [UInt8] = []
 
-    init(format: AuditFormat, conditions: AuditConditions) {
+    package init(format: AuditFormat, conditions: AuditConditions) {
         self.format = format
         self.conditions = conditions
     }
 
     /// Takes records in any order, and prints nothing yet.
-    func collect(_ records: [ExportedRecord]) throws { try sorter.add(records.filter(conditions.isEvent)) }
+    package func collect(_ records: [ExportedRecord]) throws { try sorter.add(records.filter(conditions.isEvent)) }
 
     /// Prints the events of all collected records.
-    func printAll() throws {
+    package func printAll() throws {
         try sorter.finish { try append($0) }
         try flush()
     }
 
     /// Prints the latest events of the collected records.
-    func printLatest(_ count: Int) throws {
+    package func printLatest(_ count: Int) throws {
         var latest: [AuditEvent] = []
         try sorter.finish { event in
             if latest.count == 2 * count { latest.removeFirst(count) }
@@ -43,13 +43,13 @@ final class EventView: AuditDestination {
         try flush()
     }
 
-    func deliver(_ records: [ExportedRecord]) { live.add(records.filter(conditions.isEvent), at: .now) }
+    package func deliver(_ records: [ExportedRecord]) { live.add(records.filter(conditions.isEvent), at: .now) }
 
     /// Prints the events that have waited long enough for their other records.
-    func confirm() throws { try printLive(arrivedBy: .now - Self.delay) }
+    package func confirm() throws { try printLive(arrivedBy: .now - Self.delay) }
 
     /// Prints what still waits, when no further record will come.
-    func printRest() throws { try printLive(arrivedBy: .now) }
+    package func printRest() throws { try printLive(arrivedBy: .now) }
 
     private func printLive(arrivedBy deadline: ContinuousClock.Instant) throws {
         for event in live.take(arrivedBy: deadline) { try append(event) }

@@ -1,4 +1,4 @@
-import Administration
+package import Administration
 import Files
 import Glibc
 import ProgramSupport
@@ -6,7 +6,7 @@ import ProgramSupport
 /// The file of `audit export --metrics`, for the textfile collector of a node exporter.
 ///
 /// A run continues the values that the file has, so one that fails still shows when the last one succeeded.
-final class ExportMetrics {
+package final class ExportMetrics {
     struct Values {
         /// Rows of the node's log behind the cursor, as of its last answer. Nil before the first.
         var lag: Int64?
@@ -57,7 +57,7 @@ final class ExportMetrics {
 
     /// Writes the file at once, so that an exporter that never reaches a node shows too.
     /// - Parameter asked: what the command line names. It stands for the logs until a node has named them.
-    init(path: String?, asked: AuditSource) throws {
+    package init(path: String?, asked: AuditSource) throws {
         guard let path else { return }
         self.path = path
         let kind = FileFacts(path: path)?.kind
@@ -75,14 +75,15 @@ final class ExportMetrics {
     }
 
     /// Sets the logs that the file has samples for.
-    func report(on sources: [AuditSource]) { self.sources = sources }
+    package func report(on sources: [AuditSource]) { self.sources = sources }
 
     /// Notes that the exporter has ended with an error.
-    func noteExit() {
+    package func noteExit() {
         for source in sources { self[source].isUp = false }
     }
 
-    func write() throws {
+    /// Replaces the file, if there is one.
+    package func write() throws {
         guard let path else { return }
         var text = ""
         for family in Family.allCases {

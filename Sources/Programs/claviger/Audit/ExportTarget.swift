@@ -1,6 +1,7 @@
 import Addressing
 import Administration
 import ArgumentParser
+import AuditExport
 import ClientAPI
 import ProgramSupport
 
@@ -72,7 +73,7 @@ struct ExportTarget: ParsableArguments {
         if let file { return try FileDestination(file, format: format, resuming: end) }
         if let https {
             return try HTTPSDestination(
-                CollectorURL(https), format: format, tls: CollectorTLS(authorities: httpsCa, identity: httpsIdentity),
+                Self.url(https), format: format, tls: CollectorTLS(authorities: httpsCa, identity: httpsIdentity),
                 tokenFile: httpsTokenFile, headerFile: httpsHeaderFile,
                 batchLimit: httpsMaxBytes ?? HTTPSDestination.defaultBatchLimit)
         }
@@ -106,7 +107,7 @@ struct ExportTarget: ParsableArguments {
             let hasOption = hasTLSOption || hasCredentials || httpsMaxBytes != nil || httpsPlain
             return try Self.require(!hasOption, "the options that begin with --https- require --https")
         }
-        if try CollectorURL(https).usesTLS {
+        if try Self.url(https).usesTLS {
             try Self.require(!httpsPlain, "--https-plain requires an http:// URL")
         } else {
             try Self.require(httpsPlain, "an http:// URL has no TLS; use https://, or allow it with --https-plain")
@@ -115,6 +116,10 @@ struct ExportTarget: ParsableArguments {
         try Self.require(
             format == .json || format == .ocsf, "an export to a collector requires the format json or ocsf")
         try Self.require(httpsMaxBytes, in: 1024...16_777_216, "--https-max-bytes must be from 1024 to 16777216")
+    }
+
+    private static func url(_ text: String) throws -> CollectorURL {
+        do { return try CollectorURL(text) } catch { throw ValidationError(error.description) }
     }
 
     private static func require(_ condition: Bool, _ rule: String) throws {

@@ -1,4 +1,5 @@
 import Administration
+import BackupJobs
 import ClientAPI
 import Files
 import ObjectStorage
@@ -61,7 +62,9 @@ struct BackupDialogue {
             if mayEnd, principal.lowercased() == "none" { break }
             let path = try ask("File with this custodian's public key?") { $0 }
             do {
-                custodians.append(try BackupSetup.Custodian(principal, path: path, beside: custodians))
+                let custodian = try BackupSetup.Custodian(
+                    principal, path: path, beside: custodians, readKey: CustodianKey.publicKey(path:))
+                custodians.append(custodian)
             } catch {
                 Console.complain("  \(error)")
             }

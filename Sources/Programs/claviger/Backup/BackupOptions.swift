@@ -1,7 +1,8 @@
 import Administration
 import ArgumentParser
 import Backup
-import Files
+import BackupJobs
+import NIOCore
 import ObjectStorage
 import Sovereignty
 
@@ -24,27 +25,16 @@ struct BackupChoice: ParsableArguments {
         guard backup == nil || at == nil else { throw ValidationError("specify at most one of --backup and --at") }
     }
 
-    /// The newest is the one that is furthest in history. Where that cannot be told, only `--backup` chooses.
-    ///
-    /// - Parameter cluster: the id of the federation whose backups count. Without it, backups of two are an error.
-    /// - Returns: also the backups that are later, or may be.
+    /// Returns the backup that the options select, and the backups that are later or may be.
     func choose(
         in archive: BackupArchive, ofCluster cluster: String? = nil
     ) async throws -> (manifest: BackupManifest, file: [UInt8], later: [String]) {
-        if let id = backup?.uppercased() {
-            let (manifest, file) = try await archive.manifest(id)
-            let others = try await archive.catalog(latest: BackupArchive.maximumManifests)
-            let all = others.backups.filter { $0.id != id } + [BackupSummary(manifest)]
-            return (manifest, file, BackupCatalog(all, damaged: others.damaged).ids(after: id))
-        }
-        let catalog = try await archive.catalog()
-        let bound = at.map { max(0, $0.end) }
-        guard let newest = try archive.newest(in: catalog, ofCluster: cluster, upTo: bound) else {
-            let wanted = at == nil ? "backup" : "such backup"
-            throw archive.location.lacks("\(wanted) of placement \(archive.placement)")
-        }
-        let (manifest, file) = try await archive.manifest(newest.id)
-        return (manifest, file, at == nil ? [] : catalog.ids(after: newest.id))
+        try await archive.choose(selection, ofCluster: cluster)
+    }
+
+    private var selection: BackupSelection {
+        if let backup { return .named(backup) }
+        return at.map { .newestUpTo($0.end) } ?? .newest
     }
 }
 
@@ -72,24 +62,53 @@ struct BackupPlacement: ParsableArguments {
     }
 }
 
+/// Where a command looks for the shares of a backup.
+struct ShareCheckOptions: ParsableArguments {
+    @Option(
+        help: .location("The location of the shares (default: the directory on this host that the backup names)"),
+        transform: ObjectLocation.init(argument:))
+    var shares: ObjectLocation?
+
+    @Flag(help: "Skips the check of the shares, for example if this machine cannot reach them.")
+    var skipShares = false
+
+    func validate() throws {
+        guard shares == nil || !skipShares else {
+            throw ValidationError("specify at most one of --shares and --skip-shares")
+        }
+    }
+
+    var check: ShareCheck { ShareCheck(at: shares, isSkipped: skipShares) }
+}
+
+/// Exports of audit logs, which outlive the nodes and so can say what is lost with them.
+struct AuditFiles: ParsableArguments {
+    @Option(help: ArgumentHelp("A file of JSON lines from `audit export`. Can be repeated.", valueName: "file"))
+    var audit: [String] = []
+
+    func read(placement: String) throws -> AuditEvidence { try AuditEvidence.read(audit, placement: placement) }
+}
+
+extension FederationOptions {
+    /// How long one call of a backup or a restore may take.
+    var transferTimeout: TimeAmount { .seconds(Int64(seconds ?? 120)) }
+}
+
+extension Schedule {
+    /// Refuses a value of `--every` that no schedule can have.
+    static func check(_ period: PeriodArgument?) throws {
+        guard period.map({ intervals.contains($0.milliseconds) }) ?? true else {
+            throw ValidationError("--every: the interval must be from 1m to 366d")
+        }
+    }
+}
+
+extension ValidationError: LastingError {}
+
 extension ObjectLocation {
     init(argument: String) throws {
         do { try self.init(parsing: argument) } catch { throw ValidationError(error.description) }
     }
-
-    /// Nil unless the location is a directory of this machine that is not there, which lists as an empty one.
-    var absence: String? {
-        guard let localPath, !TextFile.exists(localPath) else { return nil }
-        return "the directory \(localPath) does not exist; check the path"
-    }
-
-    /// The failure of a command that has not found `wanted` here.
-    func lacks(_ wanted: String) -> CommandFailure {
-        CommandFailure("\(self): there is no \(wanted)" + (absence.map { ": \($0)" } ?? ""))
-    }
-
-    /// Whether neither location is the other, or lies below it.
-    func isApart(from other: ObjectLocation) -> Bool { !contains(other) && !other.contains(self) }
 }
 
 extension ArgumentHelp {

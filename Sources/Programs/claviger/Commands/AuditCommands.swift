@@ -1,5 +1,6 @@
 import Administration
 import ArgumentParser
+import AuditExport
 import AuditFormats
 import ClientAPI
 import Files
@@ -76,7 +77,7 @@ struct AuditCommand: ParsableCommand {
                 follower.cursorPath = cursor
                 follower.metrics = state
                 guard follow else { return try await follower.catchUp(with: sources) }
-                try await follower.follow(scope, from: sources)
+                try await follower.follow(sources, of: scope.placement, at: scope.nodes)
                 return SourceFailures()
             }
         }

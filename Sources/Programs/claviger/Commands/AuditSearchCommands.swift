@@ -1,5 +1,6 @@
 import Administration
 import ArgumentParser
+import AuditExport
 import AuditFormats
 import ClientAPI
 
@@ -75,7 +76,7 @@ extension AuditCommand {
                 guard follow else { return }
                 follower.beginsAtEnd = true
                 defer { try? view?.printRest() }
-                try await follower.follow(selection.scope, from: sources)
+                try await follower.follow(sources, of: selection.scope.placement, at: selection.scope.nodes)
             }
         }
 

@@ -1,5 +1,6 @@
 import Administration
 import ArgumentParser
+import BackupJobs
 import ClientAPI
 import ObjectStorage
 
@@ -77,7 +78,7 @@ struct BackupCommand: ParsableCommand {
 
         @OptionGroup var federation: FederationOptions
         @OptionGroup var source: BackupSource
-        @OptionGroup var shares: ShareCheck
+        @OptionGroup var shares: ShareCheckOptions
         @OptionGroup var job: JobMetrics
 
         @Flag(help: "Shows what would be removed, and changes nothing.")
@@ -93,7 +94,7 @@ struct BackupCommand: ParsableCommand {
             let outcome = try await job.recording(.prune, of: source.placement.name) {
                 try await federation.use { client in
                     try await source.use { archive in
-                        var pruner = BackupPruner(client, archive, shares: shares, isDryRun: dryRun)
+                        var pruner = BackupPruner(client, archive, shares: shares.check, isDryRun: dryRun)
                         return try await pruner.run()
                     }
                 }
@@ -128,7 +129,7 @@ struct BackupTarget: ParsableArguments {
             try await federation.use { client in
                 try await BackupTransfer.backUp(
                     placement.name, to: to, setting: "--to", shares: shares, interval: interval, by: client,
-                    options: federation)
+                    timeout: federation.transferTimeout)
             }
         }
         try federation.output.item(written, text: written.text)

@@ -1,6 +1,7 @@
 import Administration
 import ArgumentParser
 import Backup
+import BackupJobs
 import ClientAPI
 import FoundationEssentials
 import Glibc
@@ -54,7 +55,7 @@ extension BackupCommand {
             guard file != nil || isatty(STDIN_FILENO) == 1 else {
                 throw ValidationError("the interactive setup requires a terminal: specify the settings with --file")
             }
-            let written = try file.map(BackupSetup.init(file:))
+            let written = try file.map { try BackupSetup(file: $0, readKey: CustodianKey.publicKey(path:)) }
             let units = try (envFile ?? (writeEnv ? JobSettingsFile.defaultPath(of: name) : nil))
                 .map(JobSettingsFile.init(path:))
             let setup = if let written { written } else { try await askAtTerminal() }
@@ -183,13 +184,13 @@ extension BackupCommand {
             let written = try await BackupTransfer.backUp(
                 placement.name, to: setup.backups.location, setting: setting("location", of: "backups"),
                 shares: setup.shares.location,
-                interval: setup.every?.milliseconds ?? 0, by: client, options: federation)
+                interval: setup.every?.milliseconds ?? 0, by: client, timeout: federation.transferTimeout)
             result.backup = written.backup
             result.checks = [written.text]
             let manifest = try await BackupArchive.using(setup.backups.location, placement: placement.name) { archive in
                 let (manifest, file) = try await archive.manifest(written.backup)
                 try await Verify.checkChunks(of: manifest, in: archive)
-                let versions = try await RestoreTransfer(client, archive, options: federation)
+                let versions = try await RestoreTransfer(client, archive, timeout: federation.transferTimeout)
                     .restore(file, shares: [], node: nil, isRehearsal: true)
                 result.checks.append(
                     "\(manifest.intactChunks); a drill opened \(versions.counted("version"))")

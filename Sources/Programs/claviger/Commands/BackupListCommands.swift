@@ -1,6 +1,7 @@
 import Administration
 import ArgumentParser
 import Backup
+import BackupJobs
 import ObjectStorage
 import ProgramSupport
 
@@ -78,7 +79,7 @@ extension BackupCommand {
 
         @OptionGroup var federation: FederationOptions
         @OptionGroup var choice: BackupChoice
-        @OptionGroup var shareCheck: ShareCheck
+        @OptionGroup var shareOptions: ShareCheckOptions
 
         func run() async throws {
             let manifest = try await choice.source.use { archive in
@@ -86,7 +87,7 @@ extension BackupCommand {
                 try await Self.checkChunks(of: manifest, in: archive)
                 return manifest
             }
-            let shares = try await shareCheck.run(for: manifest)
+            let shares = try await shareOptions.check.run(for: manifest)
             try federation.output.item(
                 Result(backup: manifest.id, sharesChecked: shares.found != nil, shares: shares.found),
                 text: "backup \(manifest.id): \(manifest.intactChunks); \(shares.text)")

@@ -1,6 +1,7 @@
 import Administration
 import ArgumentParser
 import Backup
+import BackupJobs
 import ClientAPI
 import FoundationEssentials
 import ObjectStorage

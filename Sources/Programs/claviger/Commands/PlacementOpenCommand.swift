@@ -1,5 +1,6 @@
 import Administration
 import ArgumentParser
+import BackupJobs
 import ClientAPI
 import ProgramSupport
 

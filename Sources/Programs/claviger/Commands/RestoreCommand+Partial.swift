@@ -1,6 +1,7 @@
 import Administration
 import ArgumentParser
 import Backup
+import BackupJobs
 import ClientAPI
 import KeyModel
 import ProgramSupport
@@ -66,7 +67,7 @@ extension RestoreCommand {
         let result = try await choice.source.use { archive in
             let (manifest, file, _) = try await choice.choose(in: archive, ofCluster: await federation.clusterID())
             return try await federation.use { client in
-                let transfer = RestoreTransfer(client, archive, options: federation)
+                let transfer = RestoreTransfer(client, archive, timeout: federation.transferTimeout)
                 var options = Claviger_V1_StartRestoreRequest()
                 options.tenant = part.tenant
                 options.key = part.key

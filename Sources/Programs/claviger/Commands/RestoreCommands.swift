@@ -1,6 +1,7 @@
 import Administration
 import ArgumentParser
 import Backup
+import BackupJobs
 import ClientAPI
 import Files
 import FoundationEssentials
@@ -147,12 +148,12 @@ struct RestoreCommand: AsyncParsableCommand {
             var result = Result(
                 backup: manifest.id, time: Timestamp.text(manifest.time), keys: manifest.keys, laterBackups: later)
             try await federation.use { client in
-                let transfer = RestoreTransfer(client, archive, options: federation)
+                let transfer = RestoreTransfer(client, archive, timeout: federation.transferTimeout)
                 var options = Claviger_V1_StartRestoreRequest()
                 options.redo = redo
                 options.hold = hold
                 options.replace = replace
-                options.generation = try await transfer.nextGeneration(after: manifest)
+                options.generation = try await archive.nextGeneration(after: manifest)
                 options.rehearsal = true
                 options.skipRevocations = skipRevocation
                 let rehearsed = try await transfer.restore(file, shares: shares, node: released.node, as: options)

@@ -1,6 +1,7 @@
 import Administration
 import ArgumentParser
 import Backup
+import BackupJobs
 import ClientAPI
 import Files
 import FoundationEssentials
@@ -20,7 +21,7 @@ struct RestoreDrill: AsyncParsableCommand {
     @OptionGroup var federation: FederationOptions
     @OptionGroup var choice: BackupChoice
     @OptionGroup var released: ReleasedShares
-    @OptionGroup var shareCheck: ShareCheck
+    @OptionGroup var shareOptions: ShareCheckOptions
 
     @Option(
         help: ArgumentHelp(
@@ -61,14 +62,15 @@ struct RestoreDrill: AsyncParsableCommand {
         let began = ContinuousClock.now
         let cluster = try await client.describeFederation().clusterID
         let (manifest, file, _) = try await choice.choose(in: archive, ofCluster: cluster)
-        let versions = try await RestoreTransfer(client, archive, options: federation)
+        let versions = try await RestoreTransfer(client, archive, timeout: federation.transferTimeout)
             .restore(file, shares: released.read(), node: released.node, isRehearsal: true)
         let seconds = ((ContinuousClock.now - began) / .milliseconds(1)).rounded() / 1000
         if manifest.time > BackupArchive.now + BackupCatalog.clockTolerance {
             Console.complain("warning: backup \(manifest.id) is dated in the future, so its age (RPO) is not known")
         }
         let areSharesTried = !released.share.isEmpty
-        let counted = areSharesTried && shareCheck.shares == nil ? nil : try await shareCheck.run(for: manifest)
+        let counted =
+            areSharesTried && shareOptions.shares == nil ? nil : try await shareOptions.check.run(for: manifest)
         let outcome = RestoreOutcome(
             backup: manifest.id, keys: manifest.keys, versions: versions, recoverySeconds: seconds,
             dataLossSeconds: max(0, (started * 1000).rounded() - Double(manifest.time)) / 1000,

@@ -1,40 +1,32 @@
 import Administration
-import ArgumentParser
 import Backup
+import BackupJobs
 import KeyCrypto
 import KeyFormats
 import SwiftASN1
 
-/// A custodian's X-Wing key, from a file in PEM or DER.
-struct CustodianKey {
+/// Reads a custodian's key from a file in PEM or DER.
+extension CustodianKey {
     private static let type = KeyType.postQuantum(.xWing)
-
-    /// PKCS #8 in DER. Nil if the file has only the public key.
-    let secret: SharedSecret?
-    let publicKey: [UInt8]
-
-    /// Names the custodian's folder.
-    var fingerprint: String { BackupCipher.name(of: publicKey) }
 
     /// Reads a public or a private key. The terminal is asked for a passphrase that no file gives.
     init(path: String, passphraseFile: String?) throws {
         var der = try Self.der(at: path)
         defer { der.wipe() }
         if (try? KeyType.publicKey(parsing: der, as: Self.type)) != nil {
-            secret = nil
-            publicKey = der.suffix(NodeKeys.publicKeySize)
+            self.init(publicKey: der.suffix(NodeKeys.publicKeySize), secret: nil)
         } else if EncryptedKeyFile.isOne(der) {
             let passphrase = try Passphrase.existing(for: path, file: passphraseFile)
-            secret = EncryptedKeyFile.decrypt(der, passphrase: passphrase)
+            let secret = EncryptedKeyFile.decrypt(der, passphrase: passphrase)
             guard let half = secret.flatMap(Self.publicHalf) else {
                 throw CommandFailure(
                     "\(path): the passphrase is wrong, or the file is damaged or not a custodian's key")
             }
-            publicKey = half
+            self.init(publicKey: half, secret: secret)
         } else {
-            secret = try SharedSecret(copying: der)
-            guard let half = secret.flatMap(Self.publicHalf) else { throw Self.unfit(path) }
-            publicKey = half
+            let secret = try SharedSecret(copying: der)
+            guard let half = Self.publicHalf(of: secret) else { throw Self.unfit(path) }
+            self.init(publicKey: half, secret: secret)
         }
     }
 
@@ -77,13 +69,4 @@ struct CustodianKey {
     private static func unfit(_ path: String) -> CommandFailure {
         CommandFailure("\(path) is not an X-Wing key from `claviger custodian keygen`")
     }
-}
-
-/// Where the passphrase of a custodian's key comes from.
-struct PassphraseOption: ParsableArguments {
-    @Option(
-        name: .customLong("passphrase-file"),
-        help: ArgumentHelp(
-            "A file with the key's passphrase, if it has one. The default is to prompt for it.", valueName: "file"))
-    var file: String?
 }

@@ -1,4 +1,5 @@
 import Administration
+import BackupJobs
 import ClientAPI
 import ProgramSupport
 import Topology

@@ -1,9 +1,9 @@
-import Files
+package import Files
 
 /// An option that names a file with a token or a passphrase. People give it the secret itself by mistake.
-enum SecretFileOption {
+package enum SecretFileOption {
     /// Throws an error that does not repeat the value, unless a file has that name. Later errors may then quote it.
-    static func require(_ path: String?, of option: String) throws(LocatedError) {
+    package static func require(_ path: String?, of option: String) throws(LocatedError) {
         guard let path, !TextFile.exists(path) else { return }
         let cause = SystemError.phrase
         throw LocatedError(

@@ -1,8 +1,8 @@
-import Administration
-import AuditFormats
+package import Administration
+package import AuditFormats
 
 /// Where records go. They count as delivered once `confirm` has returned after their `deliver`.
-protocol AuditDestination {
+package protocol AuditDestination {
     /// Hands records over. After an error, nothing that was handed over since the last confirmation counts.
     func deliver(_ records: [ExportedRecord]) async throws
     /// False while more records should be handed over first, because a confirmation would have to wait anyway.
@@ -15,10 +15,10 @@ protocol AuditDestination {
 
 /// For destinations whose `deliver` makes every check.
 extension AuditDestination {
-    var isConfirmationDue: Bool { true }
-    var end: AuditCursor.FileEnd? { nil }
+    package var isConfirmationDue: Bool { true }
+    package var end: AuditCursor.FileEnd? { nil }
 
-    func confirm() async throws {}
+    package func confirm() async throws {}
 }
 
 /// A delivery that failed and may work later.

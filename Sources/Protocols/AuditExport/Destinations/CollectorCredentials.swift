@@ -1,3 +1,4 @@
+import Administration
 import Files
 import NIOHTTP1
 

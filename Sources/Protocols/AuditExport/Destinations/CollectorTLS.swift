@@ -5,11 +5,16 @@ import NIOSSL
 import Transport
 
 /// The files for TLS with a collector. They are read for each connection, so a renewed certificate needs no restart.
-struct CollectorTLS {
+package struct CollectorTLS {
     /// A PEM file; nil for the system's authorities.
     let authorities: String?
     /// A directory with cert.pem and key.pem.
     let identity: String?
+
+    package init(authorities: String?, identity: String?) {
+        self.authorities = authorities
+        self.identity = identity
+    }
 
     func context() throws -> NIOSSLContext {
         var configuration = TLSConfiguration.makeClientConfiguration()

@@ -1,15 +1,15 @@
 import Addressing
-import ArgumentParser
+package import Administration
 import HTTPClient
 
 /// The value of `--https`. Some collectors have a secret in the path or the query, so errors show only the origin.
-struct CollectorURL: HTTPEndpoint, CustomStringConvertible {
+package struct CollectorURL: HTTPEndpoint, Sendable, CustomStringConvertible {
     private let url: WebURL
 
-    init(_ text: String) throws {
+    package init(_ text: String) throws(CommandFailure) {
         guard let url = WebURL(text) else {
             let authority = text.split(separator: "/").dropFirst().first?.prefix { $0 != "?" }
-            throw ValidationError(
+            throw CommandFailure(
                 authority?.contains("@") == true
                     ? "--https accepts no user or password; put credentials into --https-header-file"
                     : "--https must be a URL such as https://HOST[:PORT]/PATH, in ASCII and without #")
@@ -17,13 +17,13 @@ struct CollectorURL: HTTPEndpoint, CustomStringConvertible {
         self.url = url
     }
 
-    var usesTLS: Bool { url.usesTLS }
-    var host: String { url.host }
-    var port: Int { url.port }
-    var path: String { url.path }
-    var query: String { url.query }
-    var authority: String { url.authority }
-    var description: String { url.origin }
+    package var usesTLS: Bool { url.usesTLS }
+    package var host: String { url.host }
+    package var port: Int { url.port }
+    package var path: String { url.path }
+    package var query: String { url.query }
+    package var authority: String { url.authority }
+    package var description: String { url.origin }
 
     /// The parts that may be credentials: the query's values, and segments of the path that are too long for words.
     var secrets: [String] {

@@ -1,20 +1,25 @@
-import Administration
-import AuditFormats
+package import Administration
+package import AuditFormats
 import Files
 import Glibc
 import ProgramSupport
 
 /// Standard output.
-struct ConsoleDestination: AuditDestination {
+package struct ConsoleDestination: AuditDestination {
     let format: AuditFormat
     /// Whether a cursor or a metric will say that the records were delivered. A write alone does not show that: the
     /// bytes may still lie in the kernel's buffers.
-    var isChecked = false
+    let isChecked: Bool
 
-    func deliver(_ records: [ExportedRecord]) throws { try Console.emit(format.lines(records)) }
+    package init(format: AuditFormat, isChecked: Bool = false) {
+        self.format = format
+        self.isChecked = isChecked
+    }
+
+    package func deliver(_ records: [ExportedRecord]) throws { try Console.emit(format.lines(records)) }
 
     /// Syncs a file, and waits until the reader of a pipe or socket has read everything.
-    func confirm() async throws {
+    package func confirm() async throws {
         guard isChecked else { return }
         guard let facts = FileFacts(descriptor: STDOUT_FILENO) else { throw Self.failure("cannot be examined") }
         switch facts.kind {

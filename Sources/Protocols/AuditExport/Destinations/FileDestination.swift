@@ -1,5 +1,5 @@
-import Administration
-import AuditFormats
+package import Administration
+package import AuditFormats
 import Bytes
 import Files
 import Glibc
@@ -8,16 +8,16 @@ import ProgramSupport
 
 /// A file that gets each record once: it is synced before the cursor moves, and what a crash left behind the cursor is
 /// cut off. When it is moved away, the next delivery makes a new one.
-final class FileDestination: AuditDestination {
+package final class FileDestination: AuditDestination {
     /// Bytes before the cursor that identify the file: several whole records.
     private static let tailBytes: Int64 = 16 << 10
 
     private let path: String
     private let format: AuditFormat
-    private(set) var end: AuditCursor.FileEnd?
+    package private(set) var end: AuditCursor.FileEnd?
 
     /// A file with content is taken only if it is the one that the cursor knows, or a copy of that.
-    init(_ path: String, format: AuditFormat, resuming known: AuditCursor.FileEnd?) throws {
+    package init(_ path: String, format: AuditFormat, resuming known: AuditCursor.FileEnd?) throws {
         self.path = path
         self.format = format
         try withFile { file, found in
@@ -32,7 +32,7 @@ final class FileDestination: AuditDestination {
         }
     }
 
-    func deliver(_ records: [ExportedRecord]) throws {
+    package func deliver(_ records: [ExportedRecord]) throws {
         try withFile { file, _ in
             var rest = format.lines(records)[...]
             while !rest.isEmpty {

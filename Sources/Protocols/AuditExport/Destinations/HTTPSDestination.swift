@@ -1,13 +1,13 @@
-import Administration
-import AuditFormats
+package import Administration
+package import AuditFormats
 import Files
 import HTTPClient
 import NIOHTTP1
 import NIOSSL
 
 /// A collector that gets batches of lines by POST. A batch counts when the collector has answered it with a receipt.
-final class HTTPSDestination: AuditDestination {
-    static let defaultBatchLimit = 512 << 10
+package final class HTTPSDestination: AuditDestination {
+    package static let defaultBatchLimit = 512 << 10
     private static let attempts = 5
     /// How long Splunk may take to index a batch.
     private static let indexingPatience = Duration.seconds(300)
@@ -23,7 +23,7 @@ final class HTTPSDestination: AuditDestination {
     private var batchLimit: Int
     private var session: (connections: HTTPConnections, end: ContinuousClock.Instant)?
 
-    init(
+    package init(
         _ url: CollectorURL, format: AuditFormat, tls: CollectorTLS, tokenFile: String?, headerFile: String?,
         batchLimit: Int
     ) throws {
@@ -39,7 +39,7 @@ final class HTTPSDestination: AuditDestination {
         _ = try credentials.headers()
     }
 
-    func deliver(_ records: [ExportedRecord]) async throws {
+    package func deliver(_ records: [ExportedRecord]) async throws {
         var rest = records[...]
         do {
             let connections = try currentConnections()

@@ -1,6 +1,6 @@
-import Addressing
-import Administration
-import AuditFormats
+package import Addressing
+package import Administration
+package import AuditFormats
 import NIOCore
 import ProgramSupport
 
@@ -9,11 +9,11 @@ import ProgramSupport
 /// Syslog acknowledges nothing, and a collector or proxy that refuses records just closes the connection. So records
 /// count only if the collector keeps the connection open for a while, and closes it in order because the exporter
 /// ended it. One that dies with unread bytes resets it.
-final class SyslogDestination: AuditDestination {
+package final class SyslogDestination: AuditDestination {
     /// rsyslog's default, which is a little below the 8192 bytes that RFC 5425 recommends.
-    static let defaultMessageLimit = 8096
+    package static let defaultMessageLimit = 8096
     /// HAProxy retries a collector that is down for 3 seconds by default.
-    static let defaultHoldSeconds = 3.5
+    package static let defaultHoldSeconds = 3.5
     /// The time that a refusal of the last records gets to arrive.
     private static let silence = Duration.milliseconds(500)
     /// A close within this time is taken as the answer to the exporter's.
@@ -31,7 +31,9 @@ final class SyslogDestination: AuditDestination {
     private var hasReportedParts = false
 
     /// Without `tls` the connection is plain.
-    init(_ collector: HostPort, format: AuditFormat, tls: CollectorTLS?, messageLimit: Int, hold: Duration) throws {
+    package init(_ collector: HostPort, format: AuditFormat, tls: CollectorTLS?, messageLimit: Int, hold: Duration)
+        throws
+    {
         self.collector = collector
         self.format = format
         self.tls = tls
@@ -40,9 +42,9 @@ final class SyslogDestination: AuditDestination {
         _ = try tls?.context()
     }
 
-    var isConfirmationDue: Bool { connection == nil || holdEnd <= .now }
+    package var isConfirmationDue: Bool { connection == nil || holdEnd <= .now }
 
-    func deliver(_ records: [ExportedRecord]) async throws {
+    package func deliver(_ records: [ExportedRecord]) async throws {
         let frames = frames(of: records)
         do {
             if let connection {
@@ -60,7 +62,7 @@ final class SyslogDestination: AuditDestination {
         }
     }
 
-    func confirm() async throws {
+    package func confirm() async throws {
         guard let used = connection.take() else { return }
         do {
             try await used.requireOpen(until: max(holdEnd, silenceEnd))

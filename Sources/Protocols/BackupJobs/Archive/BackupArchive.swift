@@ -1,11 +1,11 @@
 import Administration
-import Backup
+package import Backup
 import FoundationEssentials
-import ObjectStorage
+package import ObjectStorage
 import ProgramSupport
 
 /// The backups of one placement at one location.
-struct BackupArchive: Sendable {
+package struct BackupArchive: Sendable {
     /// The most manifests that one command reads.
     static let maximumManifests = 200_000
     /// How many objects are read at a time.
@@ -17,7 +17,7 @@ struct BackupArchive: Sendable {
     let placement: String
 
     /// This machine's clock, in milliseconds since 1970.
-    static var now: Int64 { Int64(Date().timeIntervalSince1970 * 1000) }
+    package static var now: Int64 { Int64(Date().timeIntervalSince1970 * 1000) }
 
     func path(ofManifest id: String) -> String { "\(placement)/manifests/\(id)" }
     func path(ofChunk name: String) -> String { "\(placement)/chunks/\(name)" }
@@ -25,7 +25,7 @@ struct BackupArchive: Sendable {
     // MARK: - Manifests
 
     /// The names of the backups with the sizes of their manifests. They are sorted by date, which is not their order.
-    func listing() async throws -> [(id: String, size: Int)] {
+    package func listing() async throws -> [(id: String, size: Int)] {
         let folder = path(ofManifest: "")
         return try await store.list(prefix: folder).map { (id: String($0.name.dropFirst(folder.count)), size: $0.size) }
             .filter { Self.isID($0.id) }
@@ -36,7 +36,7 @@ struct BackupArchive: Sendable {
     }
 
     /// A manifest with the bytes of its file.
-    func manifest(_ id: String) async throws -> (manifest: BackupManifest, file: [UInt8]) {
+    package func manifest(_ id: String) async throws -> (manifest: BackupManifest, file: [UInt8]) {
         guard Self.isID(id), let file = try await file(ofManifest: id) else {
             throw location.lacks("such backup of placement \(placement)")
         }
@@ -53,7 +53,7 @@ struct BackupArchive: Sendable {
     }
 
     /// Reads all manifests, or the `latest` ones by date.
-    func catalog(latest: Int? = nil) async throws -> BackupCatalog {
+    package func catalog(latest: Int? = nil) async throws -> BackupCatalog {
         let listed = try await listing().suffix(latest ?? .max)
         guard listed.count <= Self.maximumManifests else {
             throw CommandFailure(
@@ -82,10 +82,12 @@ struct BackupArchive: Sendable {
         return try await manifest(newest.id)
     }
 
-    /// The most restores that a readable backup here has behind it; zero for none. A restore must go beyond it.
-    func highestGeneration(ofCluster cluster: String? = nil) async throws -> UInt64 {
-        let all = try await catalog(latest: Self.maximumManifests)
-        return (cluster.map(all.of(cluster:)) ?? all).highestGeneration
+    /// The generation of a restore from a backup: one above the highest at the location, so that the next backup is the
+    /// newest one there.
+    package func nextGeneration(after chosen: BackupManifest) async throws -> UInt64 {
+        let own = try await catalog(latest: Self.maximumManifests).of(cluster: chosen.cluster)
+        let highest = max(chosen.generation ?? 0, own.highestGeneration)
+        return highest == .max ? highest : highest + 1
     }
 
     /// Says on standard error what it passes over.
@@ -150,7 +152,7 @@ struct BackupArchive: Sendable {
     }
 
     /// Those of the chunks that are missing or damaged, sorted.
-    func lacking(_ names: [String]) async throws -> [String] {
+    package func lacking(_ names: [String]) async throws -> [String] {
         var lacking: [String] = []
         try await Self.forEach(names) {
             try await chunk($0) == nil ? $0 : nil
@@ -187,7 +189,7 @@ struct BackupArchive: Sendable {
     }
 
     /// Runs the body with the store of a location, and ends its connections.
-    static func using<Result>(
+    package static func using<Result>(
         _ location: ObjectLocation, placement: String, _ body: (BackupArchive) async throws -> Result
     ) async throws -> Result {
         let store = try LastingFailure.wrapping { try location.open() }
@@ -195,7 +197,7 @@ struct BackupArchive: Sendable {
     }
 
     /// As `using`, for the location of the custodians' shares.
-    static func usingShares<Result>(
+    package static func usingShares<Result>(
         _ location: ObjectLocation, placement: String, _ body: (BackupArchive) async throws -> Result
     ) async throws -> Result {
         let store = try LastingFailure.wrapping { try location.open(for: .shares) }
@@ -216,7 +218,7 @@ struct BackupArchive: Sendable {
 
 extension ObjectStoreError {
     /// Whether the caller lacks the right to do this.
-    var isDenial: Bool {
+    package var isDenial: Bool {
         code == "AccessDenied" || description.contains("answers 403") || description.contains("Permission denied")
     }
 

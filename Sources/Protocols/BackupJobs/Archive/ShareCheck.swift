@@ -1,35 +1,30 @@
 import Administration
-import ArgumentParser
-import Backup
-import ObjectStorage
+package import Backup
+package import ObjectStorage
 import ProgramSupport
 
 /// Checks that enough custodians' shares of a backup are at their location. Without them a backup cannot be opened.
-struct ShareCheck: ParsableArguments {
-    struct Outcome {
+package struct ShareCheck: Sendable {
+    /// What is known of the shares.
+    package struct Outcome: Sendable {
         /// How many custodians have their shares; nil if that was not checked.
-        var found: Int?
-        let text: String
+        package var found: Int?
+        package let text: String
     }
 
-    @Option(
-        help: .location("The location of the shares (default: the directory on this host that the backup names)"),
-        transform: ObjectLocation.init(argument:))
-    var shares: ObjectLocation?
+    private let shares: ObjectLocation?
+    private let isSkipped: Bool
 
-    @Flag(help: "Skips the check of the shares, for example if this machine cannot reach them.")
-    var skipShares = false
-
-    func validate() throws {
-        guard shares == nil || !skipShares else {
-            throw ValidationError("specify at most one of --shares and --skip-shares")
-        }
+    /// Without a location, the check looks in the directory on this host that a backup names.
+    package init(at shares: ObjectLocation?, isSkipped: Bool) {
+        self.shares = shares
+        self.isSkipped = isSkipped
     }
 
     /// Throws if too few shares are there.
-    func run(for manifest: BackupManifest) async throws -> Outcome {
+    package func run(for manifest: BackupManifest) async throws -> Outcome {
         if let shares { return try await Self.count(at: shares, for: manifest) }
-        guard !skipShares else { return Outcome(text: "the custodians' shares were NOT checked") }
+        guard !isSkipped else { return Outcome(text: "the custodians' shares were NOT checked") }
         let unchecked = Outcome(text: "the custodians' shares were NOT checked: specify their location with --shares")
         // A manifest is not authenticated here, so it must not lead the caller's credentials to a server.
         guard let text = manifest.sharesLocation, text.hasPrefix("file://"),
@@ -46,7 +41,7 @@ struct ShareCheck: ParsableArguments {
     }
 
     /// Throws if too few shares are there.
-    static func count(at location: ObjectLocation, for manifest: BackupManifest) async throws -> Outcome {
+    package static func count(at location: ObjectLocation, for manifest: BackupManifest) async throws -> Outcome {
         let found = try await BackupArchive.usingShares(location, placement: manifest.placement) { archive in
             try await shares(of: manifest, in: archive.store)
         }

@@ -1,23 +1,27 @@
-import Administration
+package import Administration
 import Files
 import Glibc
-import ObjectStorage
+package import ObjectStorage
 import Sovereignty
 import YAMLGuard
 
 /// How a placement is to be backed up: the answers of the dialogue of `backup init`, or its file.
-struct BackupSetup {
-    struct Custodian {
-        let principal: String
+package struct BackupSetup {
+    /// Returns the public key of a custodian from the file at a path.
+    package typealias KeyReader = (String) throws -> [UInt8]
+
+    /// A person who keeps shares.
+    package struct Custodian {
+        package let principal: String
         let path: String
-        let publicKey: [UInt8]
+        package let publicKey: [UInt8]
 
         /// Throws unless the principal is one SPIFFE ID, the file has a custodian's public key, and both are new.
-        init(_ principal: String, path: String, beside others: [Custodian]) throws {
+        package init(_ principal: String, path: String, beside others: [Custodian], readKey: KeyReader) throws {
             guard principal.hasPrefix("spiffe://"), NameRules.isPrintable(principal, 10...2048),
                 !principal.contains("*"), !principal.contains(" ")
             else { throw CommandFailure("this is not a SPIFFE ID such as spiffe://keys.example/operator/ann") }
-            let publicKey = try CustodianKey.publicKey(path: path)
+            let publicKey = try readKey(path)
             guard !others.contains(where: { $0.principal == principal || $0.publicKey == publicKey }) else {
                 throw CommandFailure("each custodian must have a different name and a different key")
             }
@@ -28,48 +32,64 @@ struct BackupSetup {
     }
 
     /// A location, and the laws that have power over it.
-    struct Destination {
-        let location: ObjectLocation
-        let jurisdictions: [String]
+    package struct Destination {
+        package let location: ObjectLocation
+        package let jurisdictions: [String]
+
+        package init(location: ObjectLocation, jurisdictions: [String]) {
+            self.location = location
+            self.jurisdictions = jurisdictions
+        }
     }
 
-    static let custodianCounts = 2...16
+    package static let custodianCounts = 2...16
     private static let sizeLimit = 64 << 10
 
     /// Empty to keep those that the placement has.
-    var custodians: [Custodian] = []
-    var required = 0
-    var backups: Destination
-    var shares: Destination
+    package var custodians: [Custodian]
+    package var required: Int
+    package var backups: Destination
+    package var shares: Destination
     /// Nil to keep the placement's.
-    var retention: PeriodArgument?
+    package var retention: PeriodArgument?
     /// Nil for no schedule.
-    var every: PeriodArgument?
+    package var every: PeriodArgument?
+
+    package init(custodians: [Custodian] = [], required: Int = 0, backups: Destination, shares: Destination) {
+        self.custodians = custodians
+        self.required = required
+        self.backups = backups
+        self.shares = shares
+    }
 
     // MARK: - Values
 
-    static func retention(_ text: String) throws -> PeriodArgument {
+    /// Reads how long backups are kept.
+    package static func retention(_ text: String) throws -> PeriodArgument {
         guard let period = PeriodArgument(argument: text) else {
             throw CommandFailure("this is not a duration such as 30d or 12h")
         }
         return period
     }
 
-    static func interval(_ text: String) throws -> PeriodArgument {
+    /// Reads the interval of a schedule.
+    package static func interval(_ text: String) throws -> PeriodArgument {
         guard let period = PeriodArgument(argument: text), Schedule.intervals.contains(period.milliseconds) else {
             throw CommandFailure("this is not a duration from 1m to 366d, such as 1h")
         }
         return period
     }
 
-    static func jurisdictions(_ tags: [String]) throws -> [String] {
+    /// Checks the names of jurisdictions, and returns them sorted and each once.
+    package static func jurisdictions(_ tags: [String]) throws -> [String] {
         guard !tags.isEmpty, tags.allSatisfy(NameRules.isJurisdiction) else {
             throw CommandFailure("specify one or more jurisdictions with their names in the topology, such as EU")
         }
         return Set(tags).sorted()
     }
 
-    static func checkApart(_ shares: ObjectLocation, from backups: ObjectLocation) throws {
+    /// Throws if one location contains the other.
+    package static func checkApart(_ shares: ObjectLocation, from backups: ObjectLocation) throws {
         guard shares.isApart(from: backups) else {
             throw CommandFailure(
                 "shares and backups require separate locations, because shares are wiped and copies of backups are not")
@@ -81,7 +101,7 @@ struct BackupSetup {
 
 extension BackupSetup {
     /// Relative paths begin at the file's directory, so that it means the same wherever it is used.
-    init(file path: String) throws {
+    package init(file path: String, readKey: KeyReader) throws {
         let text = try TextFile.read(path, limit: Self.sizeLimit, droppingMark: true)
         let fields = try YAMLValue(parsing: text, source: path)
             .fields("custodians", "required", "backups", "shares", "retention", "every")
@@ -102,14 +122,15 @@ extension BackupSetup {
             let principal = try member.required("principal").text()
             let key = resolved(try member.required("publicKey").text())
             let others = custodians
-            custodians.append(try Self.read(item) { _ in try Custodian(principal, path: key, beside: others) })
+            custodians.append(
+                try Self.read(item) { _ in try Custodian(principal, path: key, beside: others, readKey: readKey) })
         }
         guard Self.custodianCounts.contains(custodians.count) else { throw list.error("must have 2 to 16 custodians") }
         required = try fields.required("required").integer(in: 2...custodians.count)
     }
 
     /// The text of a file that says the same.
-    var document: String {
+    package var document: String {
         var lines: [String] = []
         if !custodians.isEmpty {
             lines.append("custodians:")

@@ -1,18 +1,19 @@
 import Administration
 import Backup
-import ClientAPI
+package import ClientAPI
 import FoundationEssentials
-import NIOCore
-import ObjectStorage
+package import NIOCore
+package import ObjectStorage
 import ProgramSupport
 import SwiftProtobuf
 
 /// Carries the files of a backup from a node to an archive. All of it is ciphertext here.
 ///
 /// The nodes hear of a backup only after its files were listed and read back, because that makes older shares due.
-struct BackupTransfer {
-    struct Written: Encodable {
-        let backup: String
+package struct BackupTransfer {
+    /// What one backup has written.
+    package struct Written: Encodable, Sendable {
+        package let backup: String
         @Nullable var time: String?
         let index: UInt64
         let keys: Int
@@ -23,7 +24,7 @@ struct BackupTransfer {
         /// False where the caller may only write at the shares' location.
         var sharesReadBack = true
 
-        var text: String {
+        package var text: String {
             let summary =
                 "backup \(backup): \(keys.counted("key")) up to entry \(index); \(chunksWritten) of "
                 + "\(chunks.counted("chunk")) written, \(bytesWritten) bytes"
@@ -42,20 +43,20 @@ struct BackupTransfer {
     /// Where the operator has specified the archive's location, such as `--to`.
     let setting: String
 
-    init(_ client: FailoverClient, _ archive: BackupArchive, setting: String, options: FederationOptions) {
+    init(_ client: FailoverClient, _ archive: BackupArchive, setting: String, timeout: TimeAmount) {
         self.setting = setting
         self.client = client
         self.archive = archive
-        timeout = .seconds(Int64(options.seconds ?? 120))
+        self.timeout = timeout
     }
 
     /// Opens both locations and makes one backup.
     ///
     /// - Parameter interval: that of a schedule in milliseconds, or zero. The nodes learn it before anything can fail,
     ///   so that they complain about a schedule that never succeeds.
-    static func backUp(
+    package static func backUp(
         _ placement: String, to location: ObjectLocation, setting: String, shares: ObjectLocation, interval: Int64,
-        by client: FailoverClient, options: FederationOptions
+        by client: FailoverClient, timeout: TimeAmount
     ) async throws -> Written {
         if interval > 0 {
             do throws(ClientError) {
@@ -69,7 +70,7 @@ struct BackupTransfer {
         }
         return try await BackupArchive.using(location, placement: placement) { archive in
             try await BackupArchive.usingShares(shares, placement: placement) {
-                try await BackupTransfer(client, archive, setting: setting, options: options)
+                try await BackupTransfer(client, archive, setting: setting, timeout: timeout)
                     .create(shares: $0, interval: interval)
             }
         }

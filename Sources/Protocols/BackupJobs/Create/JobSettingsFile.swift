@@ -3,17 +3,18 @@ import Files
 import Glibc
 
 /// The environment file from which the systemd units of a placement read their settings.
-struct JobSettingsFile {
+package struct JobSettingsFile {
     private static let sizeLimit = 64 << 10
 
-    let path: String
+    package let path: String
     /// What the file has now. Operators add variables of their own.
     private let lines: [Substring]
 
-    static func defaultPath(of placement: String) -> String { "/etc/claviger/backup/\(placement).env" }
+    /// Where the units look for the file.
+    package static func defaultPath(of placement: String) -> String { "/etc/claviger/backup/\(placement).env" }
 
     /// Throws unless the file can be written, so that this shows before anything is changed.
-    init(path: String) throws {
+    package init(path: String) throws {
         let folder = path.lastIndex(of: "/").map { String(path[...$0]) } ?? "."
         guard access(folder, W_OK) == 0 else {
             throw CommandFailure(
@@ -27,10 +28,11 @@ struct JobSettingsFile {
         self.lines = lines
     }
 
-    func has(_ name: String) -> Bool { lines.contains { Self.name(in: $0) == name } }
+    /// Whether the file sets the variable.
+    package func has(_ name: String) -> Bool { lines.contains { Self.name(in: $0) == name } }
 
     /// Replaces these variables, and keeps all other lines.
-    func write(_ values: [(name: String, value: String)]) throws {
+    package func write(_ values: [(name: String, value: String)]) throws {
         let assignments = values.map { "\($0.name)=\(Self.quoted($0.value))" }
         var others: [String] = []
         var isContinued = false

@@ -1,24 +1,26 @@
 import Administration
-import Backup
-import ClientAPI
+package import Backup
+package import ClientAPI
 import FoundationEssentials
 
 /// What a placement says of one custodian's shares, and what the location has of them.
-struct CustodianShares {
+package struct CustodianShares {
     /// The SPIFFE ID.
     let custodian: String
     /// The fingerprint of the key that the placement has for the custodian. Nil for a former custodian.
-    let currentFingerprint: String?
+    package let currentFingerprint: String?
     /// The keys whose folders were read.
     let fingerprints: [String]
     /// Without the shares of other federations.
-    let files: [ShareFile]
-    let schedule: ShareSchedule
+    package let files: [ShareFile]
+    package let schedule: ShareSchedule
 
-    var finding: ShareFinding { ShareFinding(for: custodian, schedule: schedule, files: files) }
+    package var finding: ShareFinding { ShareFinding(for: custodian, schedule: schedule, files: files) }
 
     /// Reads the folders of the given keys, of the caller's present key, and of former keys that can be found.
-    init(of custodian: String, keys: [CustodianKey], at location: ShareLocation, client: FailoverClient) async throws {
+    package init(of custodian: String, keys: [CustodianKey], at location: ShareLocation, client: FailoverClient)
+        async throws
+    {
         // The placement is asked first: the shares of each backup that it calls whole are then at the location.
         let settings = try await client.backupSettings(of: location.placement)
         let cluster = try await client.describeFederation().knownClusterID()
@@ -58,7 +60,7 @@ struct CustodianShares {
 
 extension Claviger_V1_DescribeFederationResponse {
     /// The federation's id, as shares have it.
-    func knownClusterID() throws -> String {
+    package func knownClusterID() throws -> String {
         guard !clusterID.isEmpty else { throw CommandFailure("the federation has no ID yet; retry shortly") }
         return clusterID
     }

@@ -1,10 +1,10 @@
-import Backup
+package import Backup
 import Bytes
-import ClientAPI
+package import ClientAPI
 
 /// Which of the shares that a custodian should have are at the location, by the check values of their epoch keys in
 /// hexadecimal.
-struct ShareFinding {
+package struct ShareFinding {
     var present: [String] = []
     /// Absent, damaged or unreadable.
     var missing: [String] = []
@@ -23,7 +23,7 @@ struct ShareFinding {
     }
 
     /// Tells the placement, so that the doctor and the alerts know. Older nodes take no reports.
-    func report(of placement: String, to client: FailoverClient) async throws {
+    package func report(of placement: String, to client: FailoverClient) async throws {
         let bytes = { (values: [String]) in values.suffix(500).compactMap { Hexadecimal.decode($0) } }
         do throws(ClientError) {
             _ = try await client.reportShares(of: placement, present: bytes(present), missing: bytes(missing))
@@ -34,7 +34,7 @@ struct ShareFinding {
     }
 
     /// A sentence for each missing share, with the next step.
-    func problems(schedule: ShareSchedule, files: [ShareFile]) -> [String] {
+    package func problems(schedule: ShareSchedule, files: [ShareFile]) -> [String] {
         schedule.entries.filter { missing.contains($0.checkValue) }.map { entry in
             let damaged = files.first { $0.checkValue == entry.checkValue && $0.share == nil }
             let state = damaged.map { "is unusable (\($0.complaint))" } ?? "is missing"

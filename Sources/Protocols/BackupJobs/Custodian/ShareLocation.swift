@@ -1,67 +1,41 @@
-import ArgumentParser
-import Backup
+package import Backup
 import Bytes
-import ClientAPI
+package import ClientAPI
 import FoundationEssentials
-import Identity
-import KeyCrypto
-import ObjectStorage
+package import KeyCrypto
+package import ObjectStorage
 import ProgramSupport
-import Topology
-
-/// Where a custodian's shares are.
-struct CustodianOptions: ParsableArguments {
-    @OptionGroup var federation: FederationOptions
-    @OptionGroup var placement: BackupPlacement
-
-    @Option(help: .location("The location of the shares"), transform: ObjectLocation.init(argument:))
-    var shares: ObjectLocation
-
-    var noShareForKey: String {
-        "\(shares): there is no share of placement \(placement.name) for this key; check --shares and --key"
-    }
-
-    /// The caller's SPIFFE ID.
-    func principal() throws -> String { try federation.identity().summary().identity?.uri ?? "" }
-
-    /// Runs the body with the placement's shares, and ends the store's connections.
-    func withShares<Result>(_ body: (ShareLocation) async throws -> Result) async throws -> Result {
-        let store = try shares.open(for: .shares)
-        do {
-            let result = try await body(ShareLocation(store: store, location: shares, placement: placement.name))
-            await store.close()
-            return result
-        } catch {
-            await store.close()
-            throw error
-        }
-    }
-}
 
 /// A file in a custodian's folder.
-struct ShareFile {
+package struct ShareFile: Sendable {
     let name: String
     let writtenAt: Int64?
     /// Nil for a file that is of no use.
-    var share: EpochShare?
+    package var share: EpochShare?
     /// Why it is of no use.
     var problem = "the file is damaged, or is not a share"
 
     /// The check value of the epoch key. For a damaged file it comes from the name, if that has one.
-    var checkValue: String? { share?.label.epoch.checkValue ?? EpochShare.checkValue(inName: name) }
+    package var checkValue: String? { share?.label.epoch.checkValue ?? EpochShare.checkValue(inName: name) }
 
     /// The name and the problem, safe for a terminal.
-    var complaint: String { ObjectStoreError(name, problem).description }
+    package var complaint: String { ObjectStoreError(name, problem).description }
 }
 
 /// The shares of one placement at one location.
-struct ShareLocation {
+package struct ShareLocation: Sendable {
     let store: any ObjectStore
     let location: ObjectLocation
-    let placement: String
+    package let placement: String
+
+    package init(store: any ObjectStore, location: ObjectLocation, placement: String) {
+        self.store = store
+        self.location = location
+        self.placement = placement
+    }
 
     /// The files in the folder of a key. A private key, if there is one, has opened each share of the result.
-    func files(of fingerprint: String, openedBy secret: SharedSecret?) async throws -> [ShareFile] {
+    package func files(of fingerprint: String, openedBy secret: SharedSecret?) async throws -> [ShareFile] {
         var files: [ShareFile] = []
         for object in try await store.objects(prefix: EpochShare.folder(placement, recipient: fingerprint)) {
             var file = ShareFile(name: object.name, writtenAt: object.writtenAt)
@@ -112,7 +86,7 @@ struct ShareLocation {
 
 extension [ShareFile] {
     /// Leaves out the shares of other federations, and says so.
-    func without(federationsOtherThan cluster: String) -> [ShareFile] {
+    package func without(federationsOtherThan cluster: String) -> [ShareFile] {
         let own = filter { $0.share.map { $0.label.cluster == cluster } ?? true }
         if own.count < count {
             Console.complain("note: shares of another federation are skipped: \(count - own.count)")
@@ -123,7 +97,7 @@ extension [ShareFile] {
 
 extension ShareSchedule {
     /// `files` tell in which order the location received the shares.
-    init(_ settings: Claviger_V1_BackupSettings, files: [ShareFile] = []) {
+    package init(_ settings: Claviger_V1_BackupSettings, files: [ShareFile] = []) {
         let entries = settings.escrows.map { escrow in
             var entry = Entry(
                 epoch: escrow.epoch, checkValue: Hexadecimal.encode(escrow.checkValue), lastBackup: escrow.lastBackup,

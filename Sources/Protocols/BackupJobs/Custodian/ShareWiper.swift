@@ -1,23 +1,23 @@
 import Administration
 import Backup
 import Bytes
-import ClientAPI
+package import ClientAPI
 import FoundationEssentials
 import ObjectStorage
 import ProgramSupport
 
 /// One run of `claviger custodian wipe`.
-struct ShareWiper {
+package struct ShareWiper {
     /// What was done. The lists have the numbers of epochs.
-    struct Outcome: Encodable {
+    package struct Outcome: Encodable, Sendable {
         var confirmed: [UInt32] = []
         var present: [UInt32] = []
         var missing: [UInt32] = []
         /// Shares of this federation that the placement does not list, and that are still there.
         var unlisted: [UInt32] = []
-        var problems: [String] = []
+        package var problems: [String] = []
 
-        var text: String { "wipes confirmed: \(confirmed.count)" }
+        package var text: String { "wipes confirmed: \(confirmed.count)" }
     }
 
     let shares: CustodianShares
@@ -28,9 +28,22 @@ struct ShareWiper {
     /// The epochs whose shares the custodian declares gone before their date.
     let lost: [UInt32]
 
+    package init(
+        shares: CustodianShares, location: ShareLocation, client: FailoverClient, alsoAbsent: Bool, alsoUnlisted: Bool,
+        lost: [UInt32]
+    ) {
+        self.shares = shares
+        self.location = location
+        self.client = client
+        self.alsoAbsent = alsoAbsent
+        self.alsoUnlisted = alsoUnlisted
+        self.lost = lost
+    }
+
     private var schedule: ShareSchedule { shares.schedule }
 
-    func run() async throws -> Outcome {
+    /// Wipes what is due, and reports the other shares to the placement.
+    package func run() async throws -> Outcome {
         var finding = shares.finding
         var outcome = Outcome()
         let missing = schedule.entries.filter { finding.missing.contains($0.checkValue) }

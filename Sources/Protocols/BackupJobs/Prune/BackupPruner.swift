@@ -1,7 +1,7 @@
 import Administration
 import Backup
 import Bytes
-import ClientAPI
+package import ClientAPI
 import FoundationEssentials
 import ObjectStorage
 import ProgramSupport
@@ -10,8 +10,9 @@ import SwiftProtobuf
 /// Removes the backups that are past their retention, and then the chunks that no manifest names.
 ///
 /// Manifests go first, so that every backup that is still listed is whole wherever the run is interrupted.
-struct BackupPruner {
-    struct Outcome: Encodable {
+package struct BackupPruner {
+    /// What a run has removed, or would remove.
+    package struct Outcome: Encodable, Sendable {
         let dryRun: Bool
         let retention: String
         /// The newest whole backup.
@@ -27,7 +28,7 @@ struct BackupPruner {
         /// Chunks that were left because a backup has begun and not finished.
         var chunksDeferred = 0
 
-        var text: String {
+        package var text: String {
             let lines = [
                 "\(dryRun ? "would remove" : "removed") \(removed.count.counted("backup")) older than \(retention), "
                     + "and \(chunksRemoved.counted("chunk")) of \(bytesRemoved) bytes; "
@@ -54,14 +55,15 @@ struct BackupPruner {
     /// The manifests that are removed, or whose chunks are spared.
     private var settled = Set<String>()
 
-    init(_ client: FailoverClient, _ archive: BackupArchive, shares: ShareCheck, isDryRun: Bool) {
+    package init(_ client: FailoverClient, _ archive: BackupArchive, shares: ShareCheck, isDryRun: Bool) {
         shareCheck = shares
         self.client = client
         self.archive = archive
         self.isDryRun = isDryRun
     }
 
-    mutating func run() async throws -> Outcome {
+    /// Prunes once.
+    package mutating func run() async throws -> Outcome {
         let notices = try await PruneNotice.all(in: archive)
         let all = try await archive.catalog()
         // The nodes are asked after the manifests were read, so they know the epoch keys of all of them.

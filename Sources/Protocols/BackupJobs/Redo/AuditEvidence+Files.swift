@@ -1,22 +1,17 @@
 import Administration
-import ArgumentParser
 import Files
 import FoundationEssentials
 import Glibc
 
-/// Exports of audit logs, which outlive the nodes and so can say what is lost with them.
-struct AuditFiles: ParsableArguments {
+extension AuditEvidence {
     /// Above the longest record with every byte escaped.
     private static let lineLimit = 1 << 20
 
-    @Option(help: ArgumentHelp("A file of JSON lines from `audit export`. Can be repeated.", valueName: "file"))
-    var audit: [String] = []
-
     /// Reads each file once, for a placement or with an empty name for the directory.
-    func read(placement: String) throws -> AuditEvidence {
+    package static func read(_ paths: [String], placement: String) throws -> AuditEvidence {
         var evidence = AuditEvidence(placement: placement)
         let decoder = JSONDecoder()
-        for path in audit {
+        for path in paths {
             var file = AuditEvidence.File(path: path)
             var number = 0
             try Self.lines(of: path) { bytes, isComplete in

@@ -1,11 +1,12 @@
 import Administration
 import AuditFormats
-import ClientAPI
+package import ClientAPI
 import KeyModel
 
 /// What exports of audit logs say of one placement and of the federation, and how far they reach.
-struct AuditEvidence {
-    struct File {
+package struct AuditEvidence {
+    /// One export.
+    package struct File {
         let path: String
         /// Of which it has records; the empty name stands for the federation.
         var placements: Set<String> = []
@@ -31,7 +32,7 @@ struct AuditEvidence {
 
     /// Empty for the directory.
     let placement: String
-    var files: [File] = []
+    package var files: [File] = []
     /// The federation's records of calls that change the directory, or may have.
     private(set) var directoryWrites: [AuditLine] = []
     private var placementWrites: [WriteID: AuditLine] = [:]
@@ -112,7 +113,7 @@ struct AuditEvidence {
     // MARK: Reach
 
     /// How far the files reach, and what they cannot know. `time` is that of the state that is kept, or zero.
-    func reach(
+    package func reach(
         after time: Int64, backup: String = "", in federation: Claviger_V1_DescribeFederationResponse
     ) -> [String] {
         guard !files.isEmpty else { return [] }

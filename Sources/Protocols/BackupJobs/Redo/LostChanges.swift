@@ -1,9 +1,9 @@
 import Administration
 import FoundationEssentials
-import KeyModel
+package import KeyModel
 
 /// A change that was acknowledged, and that a restore or a recovery does not bring back.
-struct LostChange: Encodable {
+package struct LostChange: Encodable, Sendable {
     private enum CodingKeys: CodingKey { case index, time, action, key, principal, effect, uncertain, repeatable, note }
 
     private static let doubt = "MAY HAVE BEEN REFUSED "
@@ -13,21 +13,23 @@ struct LostChange: Encodable {
     let index: UInt64
     let time: String
     let action: String
-    let key: String
+    package let key: String
     let principal: String
     let effect: String
     /// Whether the write may have been refused, or may be in the state that is kept.
     var uncertain: Bool
     /// Whether `--redo` takes care of it.
-    var repeatable = false
+    package var repeatable = false
     /// What needs a person's attention.
     @Nullable var note: String?
-    var redo: [RepeatedChange] = [] { didSet { repeatable = !redo.isEmpty } }
+    package var redo: [RepeatedChange] = [] { didSet { repeatable = !redo.isEmpty } }
     /// The subject of a certificate's revocation.
-    var revokes: String? { didSet { repeatable = revokes != nil } }
+    package var revokes: String? { didSet { repeatable = revokes != nil } }
 
     var makesVersion: Bool { ["createKey", "rotateKey", "importKey"].contains(action) }
-    var changesSecret: Bool { ["createSecret", "updateSecret", "deleteSecret", "configureSecret"].contains(action) }
+    package var changesSecret: Bool {
+        ["createSecret", "updateSecret", "deleteSecret", "configureSecret"].contains(action)
+    }
 
     /// The effect for a table. The digests and ids that only a redo reads would push the note off the screen.
     private var briefEffect: String {
@@ -57,7 +59,7 @@ struct LostChange: Encodable {
     }
 
     /// A table that says when each change was made and what it did.
-    static func briefTable(_ changes: [LostChange]) -> String {
+    package static func briefTable(_ changes: [LostChange]) -> String {
         Output.table([timeColumn, actionColumn, keyColumn, effectColumn], of: changes)
     }
 
@@ -87,7 +89,7 @@ extension AuditEvidence {
     private static func isInFuture(_ time: Int64) -> Bool { Double(time) / 1000 > Date().timeIntervalSince1970 }
 
     /// The writes of the placement that the state of `origin` lacks, oldest first.
-    func changes(after origin: Restoration.Origin) -> [LostChange] {
+    package func changes(after origin: Restoration.Origin) -> [LostChange] {
         let writes = writes
         // A restore with a date in the future would hide every write as one from before it.
         let restores = writes.filter { $0.isRestore && !Self.isInFuture($0.time - Self.clockTolerance) }
@@ -134,7 +136,7 @@ extension AuditEvidence {
     }
 
     /// The certificates whose last record in the files is a revocation, and that the list `revoked` lacks.
-    func lostRevocations(revoked: [String]) -> [LostChange] {
+    package func lostRevocations(revoked: [String]) -> [LostChange] {
         lastRevocationRecords.filter { $0.revokes && !revoked.contains($0.subject) }.map { last in
             var change = LostChange(last.line, isUncertain: false)
             change.revokes = last.subject
@@ -145,7 +147,8 @@ extension AuditEvidence {
     /// The writes of the directory that a survivor lacks. `revoked` is its list of revocations, `term` and `index` are
     /// the end of its log, and `lastCommand` is the time of its latest command, in milliseconds since 1970. Most of
     /// these records name no entry, so their time decides, and they are marked as uncertain.
-    func directoryChanges(revoked: [String], afterTerm term: UInt64, index: UInt64, lastCommand: Int64) -> [LostChange]
+    package func directoryChanges(revoked: [String], afterTerm term: UInt64, index: UInt64, lastCommand: Int64)
+        -> [LostChange]
     {
         // The directory's clock never runs back, so after one wrong date it would hide every write.
         let since = Self.isInFuture(lastCommand) ? 0 : lastCommand
@@ -173,7 +176,7 @@ extension AuditEvidence {
     }
 
     /// The lines of `reach` under their heading.
-    static func coverageText(_ reach: [String]) -> String {
+    package static func coverageText(_ reach: [String]) -> String {
         (["coverage of the audit files:"] + reach.map { "  \($0)" }).joined(separator: "\n")
     }
 

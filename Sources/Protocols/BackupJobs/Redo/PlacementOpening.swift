@@ -1,21 +1,22 @@
-import Administration
-import ClientAPI
-import KeyModel
+package import Administration
+package import ClientAPI
+package import KeyModel
 import NIOCore
 import ProgramSupport
 
 /// Repeats what a restore or a recovery has undone, while the placement serves nobody.
-struct PlacementOpening {
-    struct Outcome: Encodable {
+package struct PlacementOpening {
+    /// What a redo has done.
+    package struct Outcome: Encodable, Sendable {
         /// The changes that were made.
         var repeated = 0
         /// The lost writes that were not repeated, because the placement lacks their key or version.
         var skipped: [LostChange] = []
         var revoked: [String] = []
         /// The stage that the placement is in now: `open` or `held`.
-        var stage = RestoreStage.open
+        package var stage = RestoreStage.open
 
-        var text: String {
+        package var text: String {
             "repeated \(repeated.counted("change")) in the placement, and \(revoked.count.counted("revocation"))"
         }
     }
@@ -24,14 +25,14 @@ struct PlacementOpening {
     private let placement: String
     private let evidence: AuditEvidence
 
-    init(_ client: FailoverClient, _ placement: String, _ evidence: AuditEvidence) {
+    package init(_ client: FailoverClient, _ placement: String, _ evidence: AuditEvidence) {
         self.client = client
         self.placement = placement
         self.evidence = evidence
     }
 
     /// Throws unless the files can be the basis of a redo. To be asked before anything is closed.
-    static func check(_ evidence: AuditEvidence) throws {
+    package static func check(_ evidence: AuditEvidence) throws {
         guard evidence.hasRecords else {
             throw CommandFailure(
                 "the audit files have no record of \(evidence.subject), so --redo would repeat nothing: specify its "
@@ -47,7 +48,7 @@ struct PlacementOpening {
 
     /// Ends the stage `redoing`, after which the placement opens or is held. A failure leaves it closed.
     @discardableResult
-    func run() async throws -> Outcome {
+    package func run() async throws -> Outcome {
         do {
             return try await redo()
         } catch let error as ClientError {
@@ -118,13 +119,13 @@ struct PlacementOpening {
 }
 
 /// What a placement waits for after a restore or a recovery.
-enum RestoreStage: String, Encodable {
+package enum RestoreStage: String, Encodable, Sendable {
     case open, loading, redoing, held, discarding
     /// A stage of a newer program.
     case unknown
 
     /// The state, with the next command.
-    func text(of placement: String) -> String {
+    package func text(of placement: String) -> String {
         switch self {
         case .open: "placement \(placement) is open"
         case .loading: "placement \(placement) is only partly restored: run `claviger restore \(placement)` again"
@@ -140,9 +141,9 @@ enum RestoreStage: String, Encodable {
 }
 
 extension Claviger_V1_RestoreState {
-    var knownStage: RestoreStage { RestoreStage(rawValue: stage) ?? .unknown }
+    package var knownStage: RestoreStage { RestoreStage(rawValue: stage) ?? .unknown }
 
-    var origin: Restoration.Origin {
+    package var origin: Restoration.Origin {
         Restoration.Origin(
             backup: backup, group: group, position: HistoryPosition(generation: generation, term: term, index: index),
             time: time)
@@ -150,19 +151,19 @@ extension Claviger_V1_RestoreState {
 }
 
 /// The writes that a placement lacks when it goes back to an earlier state, and how far that knowledge reaches.
-struct LossReport {
-    let changes: [LostChange]
-    let reach: [String]
-    let text: String
+package struct LossReport {
+    package let changes: [LostChange]
+    package let reach: [String]
+    package let text: String
 
-    init(_ evidence: AuditEvidence, changes: [LostChange], reach: [String], redoes: Bool) {
+    package init(_ evidence: AuditEvidence, changes: [LostChange], reach: [String], redoes: Bool) {
         self.changes = changes
         self.reach = reach
         text = evidence.text(of: changes, reach: reach, redoes: redoes)
     }
 
     /// Asks the directory for its revocations and nodes, if there are any files. Throws if a redo could not revoke.
-    init(
+    package init(
         _ evidence: AuditEvidence, after origin: Restoration.Origin, redoes: Bool, _ client: FailoverClient
     ) async throws {
         guard !evidence.files.isEmpty else {
@@ -192,7 +193,7 @@ struct LossReport {
 
 extension CommandFailure {
     /// Runs calls that nodes of 0.2 do not have.
-    static func ifUnsupported<Value>(_ body: () async throws -> Value) async throws -> Value {
+    package static func ifUnsupported<Value>(_ body: () async throws -> Value) async throws -> Value {
         do {
             return try await body()
         } catch let error as ClientError where error.code == .unsupported {

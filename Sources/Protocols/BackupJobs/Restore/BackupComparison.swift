@@ -1,20 +1,20 @@
 import Administration
 import Backup
-import ObjectStorage
+package import ObjectStorage
 
 /// How the newest backup of a placement stands to the survivor of a recovery.
-struct BackupComparison: Encodable {
+package struct BackupComparison: Encodable, Sendable {
     enum Standing: String, Encodable { case ahead, behind, level, unknown }
 
     let standing: Standing
     /// Nil where no backup was read.
     @Nullable var backup: String?
     /// For a person.
-    let text: String
+    package let text: String
 
     /// Reads the backups at `location`. Without one it looks in the directories of this host that the survivor names.
     /// The survivor has every write from before the time `confirmed`.
-    init(
+    package init(
         of placement: String, in cluster: String, with survivor: LogEnd, confirmed: Int64, at location: ObjectLocation?,
         known: [String]
     ) async throws {
@@ -78,10 +78,16 @@ struct BackupComparison: Encodable {
 }
 
 /// Where a log ends in the history of its placement.
-struct LogEnd: Comparable {
-    let generation: UInt64
-    let term: UInt64
-    let index: UInt64
+package struct LogEnd: Comparable, Sendable {
+    package let generation: UInt64
+    package let term: UInt64
+    package let index: UInt64
+
+    package init(generation: UInt64, term: UInt64, index: UInt64) {
+        self.generation = generation
+        self.term = term
+        self.index = index
+    }
 
     /// The fewest terms that a recovery skips, at any feature level.
     private static let recoveryGap: UInt64 = 1000
@@ -90,7 +96,7 @@ struct LogEnd: Comparable {
         term > earlier.term && term - earlier.term >= Self.recoveryGap
     }
 
-    static func < (left: LogEnd, right: LogEnd) -> Bool {
+    package static func < (left: LogEnd, right: LogEnd) -> Bool {
         (left.generation, left.term, left.index) < (right.generation, right.term, right.index)
     }
 }

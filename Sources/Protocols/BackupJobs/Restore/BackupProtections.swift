@@ -3,7 +3,7 @@ import ClientAPI
 import KeyModel
 
 /// The approvers and the minimum audit retention in a backup. A restore puts them into force, however old they are.
-struct BackupProtections: Encodable {
+package struct BackupProtections: Encodable, Sendable {
     let approvers: [String]
     let requiredApprovals: UInt32
     /// Zero if there is no minimum.
@@ -15,7 +15,7 @@ struct BackupProtections: Encodable {
         auditRetentionMs = message.auditRetentionMs
     }
 
-    var text: String {
+    package var text: String {
         let names = approvers.map { PrintableText.escaped($0) }.joined(separator: ", ")
         let approval = approvers.isEmpty ? "NO APPROVERS" : "approvers (\(requiredApprovals) required): \(names)"
         let retention = auditRetentionMs == 0 ? "none" : AuditRetention.text(auditRetentionMs)

@@ -1,22 +1,22 @@
-import Administration
+package import Administration
 import ClientAPI
 import Files
 import ProgramSupport
 
 /// What a restore does with the revocations, policies and topology that a backup has of its federation.
-struct FederationPart: Encodable {
+package struct FederationPart: Encodable, Sendable {
     /// The subjects that the restore adds to the list.
     let revocations: [String]
     /// The names of the backup's policies.
     let policies: [String]
     let installsPolicies: Bool
-    @Nullable var topologyFile: String? = nil
+    @Nullable package var topologyFile: String? = nil
     private let message: Claviger_V1_RestoredFederation
 
     private enum CodingKeys: CodingKey { case revocations, policies, installsPolicies, topologyFile }
 
     /// What is said of a backup that has no such part.
-    static let absence =
+    package static let absence =
         "this backup contains neither the revoked certificates nor the federation's policies. If the federation was "
         + "created again, revoke the certificates and put the policies again, and use --hold to keep clients away "
         + "until then. The backup also cannot fence the former disks: never start a node with one of them"
@@ -28,7 +28,7 @@ struct FederationPart: Encodable {
         installsPolicies = message.installsPolicies
     }
 
-    var text: String {
+    package var text: String {
         var lines = ["\(revocations.count) certificate revocations are added, and none is removed"]
         lines += revocations.map { "  \($0)" }
         guard installsPolicies else {
@@ -41,7 +41,7 @@ struct FederationPart: Encodable {
     }
 
     /// Overwrites nothing. A file that the operator has not named is no reason to stop a restore.
-    mutating func writeTopology(to named: String?, ofBackup id: String) throws {
+    package mutating func writeTopology(to named: String?, ofBackup id: String) throws {
         let path = named ?? "topology-\(id).yaml"
         do {
             let present = try? TextFile.read(path, limit: message.topology.utf8.count)

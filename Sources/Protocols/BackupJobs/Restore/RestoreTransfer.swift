@@ -1,26 +1,27 @@
 import Administration
-import Backup
-import ClientAPI
+package import Backup
+package import ClientAPI
 import FoundationEssentials
-import NIOCore
+package import NIOCore
 import SwiftProtobuf
 
 /// Carries the files of a backup from an archive to a node. All of it is ciphertext here.
-struct RestoreTransfer {
+package struct RestoreTransfer {
     let client: FailoverClient
     let archive: BackupArchive
     let timeout: TimeAmount
 
-    init(_ client: FailoverClient, _ archive: BackupArchive, options: FederationOptions) {
+    package init(_ client: FailoverClient, _ archive: BackupArchive, timeout: TimeAmount) {
         self.client = client
         self.archive = archive
-        timeout = .seconds(Int64(options.seconds ?? 120))
+        self.timeout = timeout
     }
 
     /// Sends a backup to a node, or to any holder, as 0.2 does: a rehearsal only opens it, and returns how many
     /// versions it has opened.
     @discardableResult
-    func restore(_ file: [UInt8], shares: [EpochShare], node: String?, isRehearsal: Bool) async throws -> UInt64 {
+    package func restore(_ file: [UInt8], shares: [EpochShare], node: String?, isRehearsal: Bool) async throws -> UInt64
+    {
         let manifest = try BackupManifest(file: file)
         var request = Claviger_V1_BeginRestoreRequest()
         request.manifest = Data(file)
@@ -31,17 +32,17 @@ struct RestoreTransfer {
     }
 
     /// What a node has found out about a backup and its placement.
-    struct Findings {
+    package struct Findings: Sendable {
         /// Nil where the node is too old for these checks.
-        var missingApprovals: UInt32?
-        var federation: FederationPart?
-        var protections: BackupProtections?
-        var resourceCounts = ResourceTally()
+        package var missingApprovals: UInt32?
+        package var federation: FederationPart?
+        package var protections: BackupProtections?
+        package var resourceCounts = ResourceTally()
     }
 
     /// Restores a whole placement, or rehearses that with every check.
     @discardableResult
-    func restore(
+    package func restore(
         _ file: [UInt8], shares: [EpochShare], node: String?, as options: Claviger_V1_StartRestoreRequest
     ) async throws -> Findings {
         let manifest = try BackupManifest(file: file)
@@ -66,7 +67,7 @@ struct RestoreTransfer {
     }
 
     /// Restores a tenant or a key, or rehearses that.
-    func restorePart(
+    package func restorePart(
         _ file: [UInt8], shares: [EpochShare], node: String?, as options: Claviger_V1_StartRestoreRequest
     ) async throws -> (restored: Claviger_V1_RestoredKeys, missingApprovals: UInt32) {
         let manifest = try BackupManifest(file: file)
@@ -85,12 +86,6 @@ struct RestoreTransfer {
             restored.resources += reply.resources
         }
         return (restored, begun.missingApprovals)
-    }
-
-    /// One above the highest restore generation at the location, so that the next backup is the newest one there.
-    func nextGeneration(after chosen: BackupManifest) async throws -> UInt64 {
-        let highest = max(chosen.generation ?? 0, try await archive.highestGeneration(ofCluster: chosen.cluster))
-        return highest == .max ? highest : highest + 1
     }
 
     private func write(_ manifest: BackupManifest, to session: Data, at node: String) async throws

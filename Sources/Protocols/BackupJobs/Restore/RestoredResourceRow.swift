@@ -1,9 +1,9 @@
 import Administration
-import ClientAPI
+package import ClientAPI
 import KeyModel
 
 /// A resource that a backup has and its placement lacks.
-struct RestoredResourceRow: Encodable, Hashable {
+package struct RestoredResourceRow: Encodable, Hashable, Sendable {
     /// What the kinds are called in a sentence, in the singular and the plural.
     private static let nouns = [
         "alias": ("alias", "aliases"), "description": ("key description", "key descriptions"),
@@ -14,28 +14,29 @@ struct RestoredResourceRow: Encodable, Hashable {
         "object-id": ("object id", "object ids"), "key-certificate": ("certificate", "certificates"),
     ]
 
-    let kind: String
-    let name: String
+    package let kind: String
+    package let name: String
     /// False if something else has its name now, or if there is an obstacle.
-    let added: Bool
+    package let added: Bool
     /// Why a mount, a secret or the defaults of a mount are left out.
-    let obstacle: String?
+    package let obstacle: String?
 
     /// A node reports a secret once for each of its rows, and the result has it once.
-    static func sorted(_ resources: [Claviger_V1_RestoredKeys.Resource]) -> [RestoredResourceRow] {
+    package static func sorted(_ resources: [Claviger_V1_RestoredKeys.Resource]) -> [RestoredResourceRow] {
         let rows = resources.map {
             RestoredResourceRow(kind: $0.kind, name: $0.name, added: $0.added, obstacle: $0.obstacle.unlessEmpty)
         }
         return Set(rows).sorted { ($0.kind, $0.name) < ($1.kind, $1.name) }
     }
 
-    static func text(_ resources: [RestoredResourceRow]) -> String {
+    /// A table of the resources.
+    package static func text(_ resources: [RestoredResourceRow]) -> String {
         let rows = resources.map { [$0.kind, $0.name, $0.added ? "yes" : "no, \($0.obstacle ?? "its name is taken")"] }
         return Output.table(["resource", "name", "added"], rows)
     }
 
     /// How many of each kind are added, as `8 secrets`.
-    static func counts(_ resources: [RestoredResourceRow]) -> [String] {
+    package static func counts(_ resources: [RestoredResourceRow]) -> [String] {
         Dictionary(grouping: resources.filter(\.added), by: \.kind).sorted { $0.key < $1.key }.map { kind, rows in
             let (one, many) = nouns[kind] ?? (kind, "\(kind) resources")
             return rows.count.counted(one, many)
@@ -43,7 +44,7 @@ struct RestoredResourceRow: Encodable, Hashable {
     }
 
     /// The name that audit records give an added secret, or the mount of added defaults. Nil for other rows.
-    func addedSecret(in placement: String) -> String? {
+    package func addedSecret(in placement: String) -> String? {
         guard added, kind == "kv-secret" || kind == "kv-config", let id = ResourceID(kind: .secret, path: name),
             let tenant = id.tenant
         else { return nil }

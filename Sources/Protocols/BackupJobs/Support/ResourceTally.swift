@@ -1,20 +1,20 @@
 import Administration
-import ClientAPI
+package import ClientAPI
 
 /// What a backup or a placement has besides keys. In JSON it is an object with a count for each kind.
-struct ResourceTally: Encodable {
+package struct ResourceTally: Encodable, Sendable {
     private static let secretKind = "kv-secret"
     /// Rows that are a part of a secret, and no objects of their own to a user.
     private static let partsOfSecrets: Set<String> = ["kv-value", "kv-metadata", "kv-schedule"]
 
     private var counts: [String: UInt64] = [:]
 
-    init(_ rows: [Claviger_V1_ResourceCount] = []) {
+    package init(_ rows: [Claviger_V1_ResourceCount] = []) {
         for row in rows { counts[row.kind] = row.count }
     }
 
     /// As `8 secrets and 1 other resource`. Nil if there is nothing to tell.
-    var text: String? {
+    package var text: String? {
         let secrets = counts[Self.secretKind] ?? 0
         var others: UInt64 = 0
         for (kind, count) in counts where kind != Self.secretKind && !Self.partsOfSecrets.contains(kind) {
@@ -26,5 +26,5 @@ struct ResourceTally: Encodable {
         return parts.isEmpty ? nil : parts.joined(separator: " and ")
     }
 
-    func encode(to encoder: any Encoder) throws { try counts.encode(to: encoder) }
+    package func encode(to encoder: any Encoder) throws { try counts.encode(to: encoder) }
 }

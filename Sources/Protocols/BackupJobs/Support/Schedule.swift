@@ -1,20 +1,19 @@
-import Administration
-import ArgumentParser
+package import Administration
 import ClientAPI
 import Files
 import ObjectStorage
 import ProgramSupport
 
 /// Repeats work on a schedule, in the foreground.
-enum Schedule {
+package enum Schedule {
     /// The intervals that a schedule can have, in milliseconds.
-    static let intervals: ClosedRange<Int64> = 60_000...366 * 86_400_000
+    package static let intervals: ClosedRange<Int64> = 60_000...366 * 86_400_000
 
     /// Runs until a signal ends the program. What fails is said, and tried again within a minute.
     ///
     /// - Parameter endsIfMisconfigured: throws a failure that no retry mends, unless the work has succeeded before.
     ///   After a success the settings were right, and what has changed since may change back.
-    static func run(
+    package static func run(
         every period: PeriodArgument, endsIfMisconfigured: Bool = false, _ work: () async throws -> Void
     ) async throws -> Never {
         var hasSucceeded = false
@@ -31,13 +30,10 @@ enum Schedule {
             try await Task.sleep(until: next)
         }
     }
-
-    static func check(_ period: PeriodArgument?) throws {
-        guard period.map({ intervals.contains($0.milliseconds) }) ?? true else {
-            throw ValidationError("--every: the interval must be from 1m to 366d")
-        }
-    }
 }
+
+/// An error of a caller's own that no retry mends, such as a mistake in a command line.
+package protocol LastingError: Error {}
 
 /// A failure that stays until a person changes something.
 struct LastingFailure: Error, CustomStringConvertible {
@@ -60,7 +56,7 @@ struct LastingFailure: Error, CustomStringConvertible {
 
     static func isLasting(_ error: any Error) -> Bool {
         switch error {
-        case is LastingFailure, is ValidationError, is CommandFailure, is LocatedError: true
+        case is LastingFailure, is any LastingError, is CommandFailure, is LocatedError: true
         case let error as ClientError: callCodes.contains(error.code)
         case let error as ObjectStoreError:
             error.isDenial || bucketCodes.contains(error.code ?? "")
