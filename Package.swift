@@ -130,7 +130,9 @@ let package = Package(
             ]),
         .target(
             name: "Backup",
-            dependencies: ["Bytes", "CGFShare", "COpenSSL", "KeyCrypto", "Sovereignty", "TimeFormats", crypto],
+            dependencies: [
+                "Bytes", "CGFShare", "COpenSSL", "Files", "KeyCrypto", "Sovereignty", "TimeFormats", crypto,
+            ],
             linkerSettings: [.linkedLibrary(":libgfshare.a")]),
         .target(
             name: "Compliance",
@@ -180,9 +182,16 @@ let package = Package(
                 "Telemetry", deque, "TraceContext",
             ]),
         .target(
+            name: "RemnantOperations",
+            dependencies: [
+                "Audit", "Backup", "Bytes", "Cluster", "KeyCrypto", "KeyModel", "KeyReplication", "Peering", "Raft",
+                "ServiceCore", crypto,
+            ]),
+        .target(
             name: "EpochOperations",
             dependencies: [
-                "Audit", "Cluster", "KeyCrypto", "KeyModel", "KeyReplication", "Peering", "Raft", "ServiceCore",
+                "Audit", "Cluster", "KeyCrypto", "KeyModel", "KeyReplication", "Peering", "Raft", "RemnantOperations",
+                "ServiceCore",
             ]),
         .target(
             name: "KeyOperations",
@@ -228,7 +237,7 @@ let package = Package(
             name: "FederationOperations",
             dependencies: [
                 "Addressing", "Audit", "Cluster", "KeyCrypto", "KeyModel", "KeyReplication", "Peering", "Raft",
-                "ServiceCore", "Sovereignty", "Storage", "Topology",
+                "RemnantOperations", "ServiceCore", "Sovereignty", "Storage", "Topology",
             ]),
         .target(
             name: "AuditOperations",
@@ -253,7 +262,8 @@ let package = Package(
             name: "RecoveryOperations",
             dependencies: [
                 "Addressing", "Audit", "Backup", "Bytes", "Cluster", "FederationOperations", "KeyCrypto", "KeyModel",
-                "KeyReplication", "MountOperations", "Peering", "Raft", "ServiceCore", "Storage", "Topology",
+                "KeyReplication", "MountOperations", "Peering", "Raft", "RemnantOperations", "ServiceCore", "Storage",
+                "Topology",
             ]),
         .target(
             name: "Simulation",
@@ -482,7 +492,7 @@ let package = Package(
                 "ProgramSupport", "Wire", "KeyCrypto", "Audit", "Topology", "Identity", "Storage", "Peering",
                 "Cluster", "KeyReplication", "KeyOperations", "NodeEndpoints", "Enrollment", "Sealing", "SealControl",
                 "Compliance", "Verification", "AccessOperations", "AuditOperations", "ComplianceOperations",
-                "DrillOperations",
+                "Backup", "DrillOperations", "RemnantOperations",
                 "EpochOperations", "FederationOperations", "RecoveryOperations", "ServiceCore", "Serving", "Transport",
                 "AWSKMS", "HTTPEndpoints", "HTTPServer", "LoginOperations", "MountOperations", "SecretOperations",
                 "TransitOperations", "VaultAPI", nio, nioPosix, protobuf, logging, lifecycle, signals, arguments,
@@ -624,6 +634,7 @@ let package = Package(
                 "Backup", "AccessOperations", "AuditOperations", "ComplianceOperations", "EpochOperations",
                 "FederationOperations", "LoginOperations", "RecoveryOperations", "ServiceCore", "InMemoryTables",
                 "DrillOperations", "LeaseOperations", "MountOperations", logging, "TraceContext", "PolicyText",
+                "RemnantOperations",
             ]),
         .testTarget(
             name: "NodeEndpointsTests",
@@ -632,7 +643,7 @@ let package = Package(
                 "Storage",
                 "Peering", "Cluster", "KeyReplication", "KeyOperations", "NodeEndpoints", "TestSupport",
                 "AccessOperations", "EpochOperations", "FederationOperations", "ServiceCore", "Serving", "Transport",
-                "MetricsPort", "PolicyText", nio, nioPosix, protobuf, logging,
+                "MetricsPort", "PolicyText", "Backup", "RemnantOperations", nio, nioPosix, protobuf, logging,
             ]),
         .testTarget(
             name: "KubernetesKMSTests",
@@ -714,7 +725,8 @@ let rooms: KeyValuePairs = [
     "Sources/Services": [
         "DrillOperations",
         "AccessOperations", "AuditOperations", "ComplianceOperations", "EpochOperations", "FederationOperations",
-        "KeyOperations", "LoginOperations", "MountOperations", "RecoveryOperations", "SecretOperations", "ServiceCore",
+        "KeyOperations", "LoginOperations", "MountOperations", "RecoveryOperations", "RemnantOperations",
+        "SecretOperations", "ServiceCore",
         "TransitOperations", "LeaseOperations",
     ],
     "Sources/Protocols": [

@@ -57,25 +57,14 @@ package struct BackupManifest: Codable, Hashable, Sendable {
         return "\(seconds)\(String(1000 + time % 1000).suffix(3))Z"
     }
 
-    /// The file: this as one line of JSON, its authentication code, and the SHA-256 of both.
+    /// The bytes of a `ManifestFile`.
     package func sealed(by cipher: BackupCipher) throws(BackupError) -> [UInt8] {
-        let body = try CanonicalJSON.encode(self)
-        let signed = body + [0x0a] + Hexadecimal.encode(try cipher.code(of: body)).utf8 + [0x0a]
-        guard signed.count < Self.sizeLimit else { throw BackupError("the placement is too large for one manifest") }
-        return signed + BackupCipher.name(of: signed).utf8 + [0x0a]
+        try ManifestFile.encode(self, under: cipher)
     }
 
     /// Reads a file. Without a cipher that shows damage, and not that a holder wrote it.
     package init(file: [UInt8], authenticatedBy cipher: BackupCipher? = nil) throws(BackupError) {
-        let lines = file.split(separator: 0x0a, omittingEmptySubsequences: false)
-        guard file.count <= Self.sizeLimit + 65, lines.count == 4, lines[3].isEmpty,
-            lines[2].elementsEqual(BackupCipher.name(of: Array(file[..<lines[2].startIndex])).utf8)
-        else { throw BackupError("the manifest is damaged: its checksum does not hold") }
-        let body = Array(lines[0])
-        if let cipher, try !cipher.isCode(Hexadecimal.decode(String(decoding: lines[1], as: UTF8.self)) ?? [], of: body)
-        {
-            throw BackupError("the manifest was changed: the epoch key does not authenticate it")
-        }
+        let body = try ManifestFile.body(of: file, authenticatedBy: cipher)
         guard let manifest = try? JSONDecoder().decode(Self.self, from: Data(body)),
             (1...Self.newestFormat).contains(manifest.format),
             try CanonicalJSON.encode(manifest) == body

@@ -8,6 +8,7 @@ import LoginOperations
 import MountOperations
 import NIOPosix
 import NodeEndpoints
+import RemnantOperations
 import ServiceCore
 import Serving
 import Topology
@@ -36,13 +37,13 @@ extension Node {
     }
 
     /// The handlers of keys, and of who may use them.
-    static func keyHandlers(_ keys: KeyServices, core: NodeCore) -> [any NativeHandler] {
+    static func keyHandlers(_ keys: KeyServices, core: NodeCore, remnants: RemnantKeeper) -> [any NativeHandler] {
         [
             KeyHandler(
                 keys: keys.keys, rotations: keys.rotations, policies: PolicyService(core: core),
                 clusterID: core.clusterID),
             OperationsHandler(service: keys.crypto, imports: keys.imports, exports: keys.exports),
-            LifecycleHandler(service: keys.lifecycle, turnover: TurnoverService(core: core)),
+            LifecycleHandler(service: keys.lifecycle, turnover: TurnoverService(core: core, remnants: remnants)),
             AliasHandler(service: keys.aliases),
             KeyPairHandler(service: keys.pairs),
             KubernetesHandler(service: keys.clusters),

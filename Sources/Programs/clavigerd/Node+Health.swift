@@ -119,6 +119,7 @@ extension Node {
         facts.isIsolated = isInDrill
         facts.replicas = replicaFacts(groups: groups)
         facts.placements = NodeHealth(core: core).assignedPlacements.map { placementFacts(of: $0, refusal: refusal) }
+        facts.remnants = RemnantFacts.all(of: controllers.remnants)
         facts.seals = seals.keyring.status.filter(\.isEnrolled).map { NodeFacts.Seal($0) }
         facts.audit = auditState
         facts.exports = ([""] + placements.all.map(\.name.rawValue)).map(exportFacts(of:))

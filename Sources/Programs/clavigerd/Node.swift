@@ -85,7 +85,7 @@ final class Node: Sendable {
         federation = FederationService(
             core: core, controller: controllers.directory, network: network, hints: controllers.hints,
             startDrain: { [runner] in Self.startDrain(of: runner) }, isolation: isolation)
-        backups = NodeBackups(settings, on: resources, federation: federation)
+        backups = NodeBackups(settings, on: resources, federation: federation, remnants: controllers.remnants)
         auditing = try NodeAudit(settings, on: resources, core: core, metrics: metrics, logger: logger)
         compliance = try NodeCompliance(
             settings, on: resources, core: core, lifecycle: keys.lifecycle, keyring: seals.keyring, metrics: metrics,
@@ -97,10 +97,10 @@ final class Node: Sendable {
             logger: logger)
         loops = MultiThreadedEventLoopGroup(numberOfThreads: settings.threads.eventLoops)
         certificateEnd = CertificateEnd(credentials)
-        var handlers = Self.keyHandlers(keys, core: core) + backups.handlers + auditing.handlers + compliance.handlers
+        var handlers = Self.keyHandlers(keys, core: core, remnants: controllers.remnants) + backups.handlers
+        handlers += auditing.handlers + compliance.handlers + Self.leaseHandlers(settings, core: core)
         handlers += [drills.handler, CertificateHandler(federation: federation, admission: admission)]
         handlers += Self.callerHandlers(settings, core: core, admission: admission)
-        handlers += Self.leaseHandlers(settings, core: core)
         handlers.append(
             Self.federationHandler(
                 settings, federation: federation, runner: runner, certificateEnd: certificateEnd, reporter: reporter))

@@ -1,6 +1,7 @@
 import FederationOperations
 import NodeEndpoints
 import RecoveryOperations
+import RemnantOperations
 import ServiceCore
 import Serving
 import UnaryGRPC
@@ -13,12 +14,13 @@ struct NodeBackups: Sendable {
     private let restores: RestoreService
     private let recovery: RecoveryService
 
-    init(_ settings: NodeSettings, on resources: NodeResources, federation: FederationService) {
+    init(_ settings: NodeSettings, on resources: NodeResources, federation: FederationService, remnants: RemnantKeeper)
+    {
         self.federation = federation
         admission = resources.admission
         backups = BackupService(
             core: federation.core, federation: FederationBackup(federation: federation, file: settings.topology))
-        restores = RestoreService(federation: federation, keys: resources.nodeKeys)
+        restores = RestoreService(federation: federation, keys: resources.nodeKeys, remnants: remnants)
         recovery = RecoveryService(federation: federation)
     }
 

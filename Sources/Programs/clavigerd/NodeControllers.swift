@@ -7,6 +7,7 @@ import LeaseOperations
 import Logging
 import LoginOperations
 import Peering
+import RemnantOperations
 import SecretOperations
 import ServiceCore
 import Storage
@@ -18,6 +19,7 @@ import Topology
 struct NodeControllers: Sendable {
     let directory: DirectoryController
     let placements: PlacementController
+    let remnants: RemnantKeeper
     let epochs: EpochKeyDistributor
     let rotations: RotationController
     let lifecycle: LifecycleController
@@ -50,7 +52,10 @@ struct NodeControllers: Sendable {
         leases = LeaseSweeper(
             core: core, trustDomain: settings.topology.trustDomain,
             observe: Self.reporter("lease sweeper", to: logger, core.failures))
-        placements = PlacementController(core: core) { placement in
+        remnants = RemnantKeeper(core: core, store: resources.remnants) { problem in
+            core.failures.report(problem, during: "remnant keeper")
+        }
+        placements = PlacementController(core: core, remnants: remnants) { placement in
             logger.notice("replica and epoch keys wiped", metadata: [LogKey.placement: "\(placement)"])
         } observe: { problem in
             core.failures.report(problem, during: "placement controller")
@@ -110,6 +115,7 @@ struct NodeControllers: Sendable {
         await withTaskGroup(of: Void.self) { group in
             group.addTask { await directory.run() }
             group.addTask { await placements.run() }
+            group.addTask { await remnants.run() }
             group.addTask { await epochs.run() }
             group.addTask { await rotations.run() }
             group.addTask { await lifecycle.run() }

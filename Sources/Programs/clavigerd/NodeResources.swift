@@ -1,4 +1,5 @@
 import Audit
+import Backup
 import Cluster
 import Glibc
 import Identity
@@ -22,6 +23,7 @@ struct NodeResources {
     let identity: StoreIdentity
     let nodeKeys: NodeKeys
     let epochs: EpochStore
+    let remnants: RemnantStore
     let audit: AuditLog
     let changes: ChangeAuditor
     let admission: CertificateAdmission
@@ -47,6 +49,7 @@ struct NodeResources {
                 directory: settings.secretsPath, cluster: settings.topology.clusterID,
                 replica: identity.replica.rawValue, seal: seal)
         }
+        remnants = try RemnantStore(data: settings.data, cluster: settings.topology.clusterID, seal: seal)
         let configuration = AuditConfiguration(
             directory: settings.auditPath, node: settings.node.name, region: settings.node.region)
         audit = try AuditLog(configuration, metrics: metrics)

@@ -1,4 +1,5 @@
 import Audit
+import Backup
 import Dispatch
 import KeyCrypto
 import Logging
@@ -98,6 +99,7 @@ final class NodeSeals: Sendable {
     func attach(_ resources: NodeResources) {
         let keys = resources.nodeKeys
         let epochs = resources.epochs
+        let remnants = resources.remnants
         let keyring = keyring
         var records = state.withLock { state in
             state.audit = resources.audit
@@ -120,6 +122,7 @@ final class NodeSeals: Sendable {
             try keyring.attach { [unowned keyring] in
                 try keys.store(under: keyring)
                 try epochs.reseal()
+                try remnants.reseal()
             }
         }
         keyring.followRotations { [weak self] name, event in self?.tell(event, of: name) }

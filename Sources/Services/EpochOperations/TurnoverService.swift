@@ -1,6 +1,7 @@
 import Audit
 package import KeyModel
 import KeyReplication
+package import RemnantOperations
 package import ServiceCore
 
 /// Where the epochs of a placement stand.
@@ -38,8 +39,12 @@ package struct TurnoverStatus: Sendable {
 /// Shows and configures the turnover of a placement's epochs.
 package struct TurnoverService: Sendable {
     let core: NodeCore
+    private let remnants: RemnantKeeper
 
-    package init(core: NodeCore) { self.core = core }
+    package init(core: NodeCore, remnants: RemnantKeeper) {
+        self.core = core
+        self.remnants = remnants
+    }
 
     /// As a quorum confirms it.
     package func turnoverStatus(of placement: String, in context: RequestContext) async throws(KMSError)
@@ -101,13 +106,20 @@ package struct TurnoverService: Sendable {
                     reason: .notFound(.formerHolder),
                     "there is no such former holder: see `claviger placement epochs \(placement)`" + advice)
             }
+            // A node that rejoined with its stores has a new incarnation, and the same disk.
+            guard await !remnants.isReported(by: node, of: try PlacementName(placement)) else {
+                throw KMSError(
+                    reason: .replicaStillNeeded,
+                    "node \(node) keeps a remnant of placement \(placement), which can open destroyed keys: see "
+                        + "`claviger doctor`")
+            }
             return .attestWipe(replica: wipe.replica, by: context.principal)
         }
     }
 
     private func manageEpochs(
         of placement: String, effect: String, idempotencyKey: [UInt8], in context: RequestContext,
-        command: (KeyView) throws -> LifecycleCommand
+        command: (KeyView) async throws -> LifecycleCommand
     ) async throws(KMSError) -> TurnoverStatus {
         try await core.serve(.manageEpochs, in: context) { call in
             let runtime = try await core.admitToPlacement(placement, call: &call)

@@ -104,7 +104,7 @@ def test_a_backup_of_an_earlier_setup_does_not_replace_newer_keys(federation):
     sealed = create_key(federation, "eu/acme/new")
     insist(federation, "decrypt", *at(federation, NORTH), stdin=sealed)
 
-    assert "a version of eu/acme/new that was made after" in try_to_replace_the_survivor(site)
+    assert "has version 1 of eu/acme/new, which backup" in try_to_replace_the_survivor(site)
     assert insist(federation, "decrypt", stdin=sealed).stdout == b"eu/acme/new"
 
 
@@ -116,7 +116,7 @@ def test_a_backup_of_an_earlier_setup_does_not_replace_newer_secrets(federation)
 
     refusal = try_to_replace_the_survivor(site)
 
-    assert "a version of a secret of tenant acme that was made after" in refusal
+    assert "a version of a secret of tenant acme, which backup" in refusal
     assert "payroll" not in refusal
     assert "newer" in site.insist("secret get eu/acme/secret/payroll --field password").text
 
@@ -135,5 +135,5 @@ def test_a_later_backup_of_another_setup_does_not_replace_the_survivor(federatio
         aside[node].rename(data_of(federation, node))
     federation.start(*nodes)
 
-    assert "is from another setup or restore" in try_to_replace_the_survivor(site)
+    assert "has version 1 of eu/acme/mine, which backup" in try_to_replace_the_survivor(site)
     assert insist(federation, "decrypt", stdin=sealed).stdout == b"eu/acme/mine"

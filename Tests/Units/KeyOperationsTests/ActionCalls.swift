@@ -88,7 +88,8 @@ struct ActionCalls: Sendable {
         backups = BackupService(
             core: node.core, federation: FederationBackup(federation: federation, file: try Self.topology()))
         let seal = try DevFileSeal(path: node.secrets + "/dev-seal.key", isProduction: false)
-        restores = RestoreService(federation: federation, keys: try NodeKeys(directory: node.secrets, seal: seal))
+        restores = RestoreService(
+            federation: federation, keys: try NodeKeys(directory: node.secrets, seal: seal), remnants: node.remnants)
         recovery = RecoveryService(federation: federation)
         manifest = try Self.manifestFile()
     }

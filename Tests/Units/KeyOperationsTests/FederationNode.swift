@@ -1,5 +1,6 @@
 import AccessOperations
 import Audit
+import Backup
 import Cluster
 import EpochOperations
 import FederationOperations
@@ -13,6 +14,7 @@ import Logging
 import Peering
 import Raft
 import RecoveryOperations
+import RemnantOperations
 import ServiceCore
 import Storage
 import Synchronization
@@ -37,6 +39,7 @@ final class FederationNode: Sendable {
     let distributor: EpochKeyDistributor
     let rotationController: RotationController
     let directoryController: DirectoryController
+    let remnants: RemnantKeeper
     let placementController: PlacementController
     let auditBreaks = SharedFlag()
     let clocks = ClockOffsets()
@@ -101,7 +104,9 @@ final class FederationNode: Sendable {
         services = KeyServices(core: core)
         distributor = EpochKeyDistributor(core: core, keys: nodeKeys, network: network) { _, _ in }
         rotationController = RotationController(rotations: services.rotations) { _, _ in }
-        placementController = PlacementController(core: core) { _ in }
+        let remnantStore = try RemnantStore(data: directory, cluster: Federation.cluster, seal: seal)
+        remnants = RemnantKeeper(core: core, store: remnantStore) { _ in }
+        placementController = PlacementController(core: core, remnants: remnants) { _ in }
         let entry = DirectoryNode(
             name: name, number: number, incarnation: 1, region: region.name, storeID: identity.store,
             sealingKey: nodeKeys.publicKey, peerEndpoint: "\(name):1", apiEndpoint: "\(name):2")
@@ -128,7 +133,7 @@ final class FederationNode: Sendable {
     var limits: LimitService { LimitService(core: core) }
     var aliases: AliasService { AliasService(core: core) }
     var approvals: ApprovalService { ApprovalService(core: core) }
-    var turnover: TurnoverService { TurnoverService(core: core) }
+    var turnover: TurnoverService { TurnoverService(core: core, remnants: remnants) }
     var custodians: CustodianService { CustodianService(core: core) }
 
     var runtime: PlacementRuntime? { placements.all.first { $0.name.rawValue == "eu" } }

@@ -1,5 +1,6 @@
 import AccessOperations
 import Audit
+import Backup
 import ClientAPI
 import Cluster
 import EpochOperations
@@ -15,6 +16,7 @@ import NIOPosix
 import NodeEndpoints
 import Peering
 import Raft
+import RemnantOperations
 import ServiceCore
 import Serving
 import Sovereignty
@@ -110,12 +112,14 @@ final class TestNode: Sendable {
         let entry = DirectoryNode(
             name: "node-1", number: 1, incarnation: 1, region: "eu-west", storeID: clusterID,
             sealingKey: nodeKeys.publicKey, peerEndpoint: "node-1:1", apiEndpoint: "node-1:2")
+        let remnantStore = try RemnantStore(data: directory, cluster: clusterID, seal: seal)
+        let remnants = RemnantKeeper(core: core, store: remnantStore) { _ in }
         controllers = (
             DirectoryController(
                 cluster: cluster, view: view,
                 start: .init(clusterID: clusterID, regions: [region], operators: [Self.operatorID], node: entry),
                 wallClock: wallClock, observe: { _ in }),
-            PlacementController(core: core, observe: { _ in }),
+            PlacementController(core: core, remnants: remnants, observe: { _ in }),
             EpochKeyDistributor(core: core, keys: nodeKeys, network: network, observe: { _, _ in })
         )
         services = KeyServices(core: core)

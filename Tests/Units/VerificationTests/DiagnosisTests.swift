@@ -32,6 +32,16 @@ import Verification
         #expect(complaints(health(down: ["n0", "n1"])) == ["failure node n0", "failure node n1", "failure quorum eu"])
     }
 
+    @Test("A remnant is a failure unless the placement is known to have all of it") func remnants() {
+        let standings: [RemnantFacts.Standing] = [
+            .notCompared, .source(keyVersions: 1, secretVersions: 0), .unreadable, .awaitsFullStrength,
+        ]
+        let found = standings.map { standing in
+            complaints { $0.facts.remnants = [RemnantFacts(of: "eu", in: "remnants/eu/1", standing: standing)] }
+        }
+        #expect(found == ["failure", "failure", "failure", "warning"].map { ["\($0) remnant n0"] })
+    }
+
     @Test("Of five in three regions, only a region with two working voters is too many") func five() {
         let found = complaints(health(["a", "a", "b", "b", "c"], down: ["n0"]))
         #expect(found == ["failure node n0", "warning quorum eu", "warning loss region b"])

@@ -11,6 +11,7 @@ extension Diagnosis {
         self.init()
         examineStanding(of: node)
         examineReplicas(of: node)
+        for remnant in node.remnants { examine(remnant, of: node.name) }
         if let seals = node.seals { examine(seals, of: node.name) }
         if let audit = node.audit { examine(audit, of: node.name) }
         for export in node.exports ?? [] { examine(export, of: node.name) }

@@ -121,6 +121,7 @@ package struct NodeFacts: Sendable {
     package var isIsolated = false
     package var replicas: [Replica] = []
     package var placements: [Placement] = []
+    package var remnants: [RemnantFacts] = []
     /// Nil here and below is what an older node does not tell.
     package var seals: [Seal]?
     package var audit: AuditState?

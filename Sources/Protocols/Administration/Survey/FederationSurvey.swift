@@ -160,7 +160,7 @@ extension FederationSurvey {
             nodes: federation.nodes.map { node in
                 PlacementEvidence.Node(
                     name: node.name, region: node.region,
-                    answer: answer(of: node.name).map { evidence(of: $0.inventory) },
+                    answer: answer(of: node.name).map(evidence(of:)),
                     silence: silence(of: node.name) ?? "")
             })
     }
@@ -174,16 +174,20 @@ extension FederationSurvey {
         return working.flatMap(\.epochs).filter { $0.placement == placement.name }.map(\.wipedThrough).max() ?? 0
     }
 
-    /// Takes groups, placement names and epoch keys each on their own: any of them outside is a violation.
-    private func evidence(of inventory: Claviger_V1_InventoryResponse) -> PlacementEvidence.Answer {
+    /// Takes groups, placement names, epoch keys and remnants each on their own: any of them outside is a violation.
+    private func evidence(of answer: Answer) -> PlacementEvidence.Answer {
+        let inventory = answer.inventory
+        let remnants = answer.status.health.findings.filter { finding in
+            finding.check == Diagnosis.Check.remnant.rawValue && !finding.placement.isEmpty
+        }
         var names: [String] = []
         let groups = inventory.groups.compactMap { group -> (id: UInt64, placement: String)? in
             let byID = federation.placements.first { $0.group == group.id }?.name
             let name = group.placement.isEmpty ? byID ?? "" : group.placement
             return name.isEmpty ? nil : (group.id, name)
         }
-        for name in groups.map(\.placement) + inventory.placements + inventory.epochs.map(\.placement)
-        where !names.contains(name) { names.append(name) }
+        let held = groups.map(\.placement) + inventory.placements + inventory.epochs.map(\.placement)
+        for name in held + remnants.map(\.placement) where !names.contains(name) { names.append(name) }
         let holdings = names.map { name in
             PlacementEvidence.Holding(
                 placement: name, groups: groups.filter { $0.placement == name }.map(\.id),

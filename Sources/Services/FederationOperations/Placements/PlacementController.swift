@@ -4,6 +4,7 @@ import KeyCrypto
 package import KeyModel
 import KeyReplication
 import Raft
+package import RemnantOperations
 package import ServiceCore
 import Storage
 import Synchronization
@@ -12,6 +13,7 @@ import Synchronization
 /// steps of the groups that it leads.
 package final class PlacementController: Sendable {
     let core: NodeCore
+    private let remnants: RemnantKeeper
     private let didWipe: @Sendable (PlacementName) -> Void
     /// By group: the departure whose wipe has its audit record, so that a confirmation which fails adds no second one.
     private let recorded = Mutex<[UInt64: Departure]>([:])
@@ -23,9 +25,10 @@ package final class PlacementController: Sendable {
     private static let pause = Duration.milliseconds(200)
 
     package init(
-        core: NodeCore, didWipe: @escaping @Sendable (PlacementName) -> Void = { _ in },
+        core: NodeCore, remnants: RemnantKeeper, didWipe: @escaping @Sendable (PlacementName) -> Void = { _ in },
         observe: @escaping @Sendable (KMSError) -> Void
     ) {
+        self.remnants = remnants
         self.didWipe = didWipe
         GroupReport.serve(at: core)
         NeededEpochKeys.serve(at: core)
@@ -209,7 +212,8 @@ package final class PlacementController: Sendable {
         if let runtime = core.placements[group.placement] { try await checkDispensable(runtime, of: group) }
         try await removeReplica(of: group)
         let isGone = await core.cluster.inspect(GroupID(id)) { $0.isSwept && (try? $0.log(of: GroupID(id))) == nil }
-        guard isGone else { return }
+        // Receipts wait for this confirmation, and a remnant still opens keys. A group that is being removed has none.
+        guard isGone, group.replicas.isEmpty || !remnants.hasRemnant(of: group.placement) else { return }
         if recorded.withLock({ $0[id] != departure }) {
             try await record("replica and epoch keys wiped", in: group.placement)
             recorded.withLock { $0[id] = departure }
@@ -226,8 +230,14 @@ package final class PlacementController: Sendable {
         }
     }
 
-    /// `spared` has the check values of the epoch keys that stay.
+    /// The only place where a node ends its replica of a placement. `spared` has the check values of the epoch keys
+    /// that stay.
     func removeReplica(of group: DirectoryGroup, sparing spared: [[UInt8]] = []) async throws(KMSError) {
+        // A fenced replica is of a history that has lost, and may have the only copy of a key.
+        if let status = core.cluster.publishedStatus(of: GroupID(group.id)), status.isFenced {
+            try await remnants.keep(status.group, of: group.placement)
+            guard status.isFenced else { throw KMSError(.stale, "a recovery has continued the replica meanwhile") }
+        }
         if let runtime = core.placements[group.placement] {
             core.placements.remove(runtime.name)
             runtime.release()

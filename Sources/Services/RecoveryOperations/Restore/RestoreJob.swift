@@ -16,9 +16,9 @@ actor RestoreJob {
     let options: RestoreOptions
     /// Nil in a rehearsal, and below the feature level that counts attempts.
     let attempt: UInt64?
-    private let core: NodeCore
+    let core: NodeCore
     /// With the key of its one epoch.
-    private var scratch: (group: ScratchGroup, key: SharedSecret)?
+    private(set) var scratch: (group: ScratchGroup, key: SharedSecret)?
     private var federationBytes: [UInt8] = []
     private var next = 0
     private var isBusy = false

@@ -4,6 +4,7 @@ package import FederationOperations
 package import KeyCrypto
 package import KeyModel
 import KeyReplication
+package import RemnantOperations
 package import ServiceCore
 
 /// How a backup is to be restored into a whole placement.
@@ -68,14 +69,16 @@ package final class RestoreService: Sendable {
     let core: NodeCore
     let keys: NodeKeys
     let partialSessions = Sessions<PartialRestoreJob>()
+    private let remnants: RemnantKeeper
     private let founder: GroupFounder
     private let federation: FederationRestore
     private let sessions = Sessions<RestoreJob>()
 
-    package init(federation: FederationService, keys: NodeKeys) {
+    package init(federation: FederationService, keys: NodeKeys, remnants: RemnantKeeper) {
         core = federation.core
         self.federation = FederationRestore(federation: federation)
         self.keys = keys
+        self.remnants = remnants
         founder = GroupFounder(core: core)
     }
 
@@ -119,7 +122,7 @@ package final class RestoreService: Sendable {
             case .real:
                 let step = try await founder.prepare(runtime, for: manifest.position, in: context) {
                     let start = try await start()
-                    if start.step != .redo { attempt = try await start.carryOut(call: &call) }
+                    if start.step != .redo { attempt = try await start.carryOut(keepingRowsIn: remnants, call: &call) }
                     return start.step
                 }
                 if step == .redo { return started }
@@ -160,7 +163,10 @@ package final class RestoreService: Sendable {
             call.record.effect = "backup \(manifest.id) \(isReal ? "restored" : "rehearsed"): \(manifest.keys) keys"
             var finished = FinishedRestore(versions: await job.versions)
             finished.resources = await job.resourceCounts
-            if job.options.mode == .rehearsal { finished.protections = await job.protections }
+            if job.options.mode == .rehearsal {
+                try await job.checkContainsSurvivor()
+                finished.protections = await job.protections
+            }
             if let image = try await job.federationImage(), job.options.mode != .drill {
                 let plan = try await federation.plan(image, of: manifest.id, job.options, in: context)
                 if isReal { try await federation.carryOut(plan, of: manifest.id, at: job.runtime, in: context) }

@@ -1,6 +1,7 @@
 import Audit
 import KeyModel
 import KeyReplication
+import RemnantOperations
 import ServiceCore
 
 /// How a restore begins, given what the placement has. A rehearsal and the real run decide that alike.
@@ -43,9 +44,6 @@ struct RestoreStart: Sendable {
             return
         }
         step = try Self.step(from: record, in: runtime.view, to: origin, options)
-        if step == .replace, record.restoration?.origin.isRecovery == true, record.stage != .discarding {
-            try SurvivorComparison(view: runtime.view).checkIsReplaceable(by: source.manifest)
-        }
     }
 
     /// The placement's record, once it is plain that no other restore is running.
@@ -133,7 +131,7 @@ struct RestoreStart: Sendable {
     }
 
     /// Closes the placement for the rows of the backup. Returns the attempt, at the feature level that counts them.
-    func carryOut(call: inout Call) async throws(KMSError) -> UInt64? {
+    func carryOut(keepingRowsIn remnants: RemnantKeeper, call: inout Call) async throws(KMSError) -> UInt64? {
         guard runtime.view.featureLevel >= FeatureLevel.safeRestores else {
             guard !options.replaces, options.opening.firstStage == nil else {
                 throw KMSError(Refusal(.upgradeNotFinished))
@@ -144,6 +142,8 @@ struct RestoreStart: Sendable {
         }
         var seen = present?.restoration?.attempt ?? 0
         if step == .replace {
+            // A rehearsal compares the rows with the backup's, but a caller need not make one.
+            if present?.hasReplaceableSurvivor == true { try await remnants.keep(runtime.group, of: runtime.name) }
             let effect = exchange(&call.record.effect, with: "rows given up for backup \(origin.backup)")
             let replacement = Restoration.Replacement(backup: origin.backup, position: origin.position)
             try await core.proposer.abandonRestore(seen, for: replacement, at: runtime, idempotencyKey: [], call: &call)

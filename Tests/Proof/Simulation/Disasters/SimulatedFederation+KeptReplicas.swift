@@ -108,6 +108,7 @@ extension SimulatedFederation {
         checker.require(
             checker.groups[group]?.isLost == false, "I90",
             "group \(group.rawValue): \(node.name) removes its kept replica before a recovery has chosen a history")
+        guard keepRemnant(of: group, at: node) else { return }
         record(.management, node, about: group, "removes its kept replica")
         events.note(.keptReplicaRemoved)
         node.epochKeys[group] = node.epochKeys[group]?.filter { needed.contains([UInt8](bigEndian: $0.value)) }

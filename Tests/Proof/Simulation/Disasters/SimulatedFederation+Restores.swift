@@ -223,6 +223,8 @@ extension SimulatedFederation {
         let backup = random.draw(below: 3) == 0 ? nil : disaster.backups[job.group]?.last
         let replacement = backup.map { Restoration.Replacement(backup: $0.name, position: $0.origin.position) }
         let isBehind = replacement.map { $0.position < restoration.origin.position } ?? true
+        let replacesSurvivor = backup != nil && node.view(of: job.group)?.placement?.hasReplaceableSurvivor == true
+        if replacesSurvivor, !keepRemnant(of: job.group, at: node) { return }
         take(.abandon(attempt: restoration.attempt, replacement: replacement), for: job, at: node) { [checker] _ in
             checker.require(
                 !(restoration.origin.isRecovery && isBehind), "I38", "a recovery was given up for an older state")

@@ -156,6 +156,12 @@ extension SimulatedFederation {
                 store?.values.contains { history.leads(from: $0, to: known.key) } != true, "I35",
                 "the receipt of \(name) is complete, and an epoch key of \(replica.label) leads to it")
         }
+        for node in nodes {
+            let kept = node.remnants.filter { $0.group == group }.flatMap(\.epochKeys.values)
+            checker.require(
+                !kept.contains { history.leads(from: $0, to: known.key) }, "I35",
+                "the receipt of \(name) is complete, and a remnant of \(node.name) leads to it")
+        }
     }
 
     /// What the replica's disk has, wherever that disk is now; nil if it is destroyed.

@@ -94,7 +94,7 @@ extension SimulatedFederation {
                 let isGone = node.replica != replica || target.dead.contains(node.number)
                 guard isGone || !plan.isReconfigured && node.epochKeys[group] == nil,
                     streams[.operators].draw(below: 15) == 0,
-                    let leader = leader(of: group)
+                    let leader = leader(of: group), !node.hasRemnant(of: group), !node.keepsReplica(of: group)
                 else { continue }
                 history.lostDisks[replica] = nil
                 if node.replica == replica { node.epochKeys[group] = nil }

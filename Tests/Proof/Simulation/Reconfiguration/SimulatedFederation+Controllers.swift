@@ -19,6 +19,7 @@ extension SimulatedFederation {
             guard random.draw(below: 4) > 0 else { continue }
             if isIdle(node, SimulationPlan.directory) { controlDirectory(at: node, state) }
             for group in state.groups where isIdle(node, GroupID(group.id)) { control(group, at: node, state) }
+            reviewRemnants(at: node)
         }
         if plan.faults.contains(.addressChanges) { dial() }
     }
@@ -106,9 +107,10 @@ extension SimulatedFederation {
             if !plan.faults.contains(.missedMoves) { checkWipe(of: group, at: node) }
             guard isDispensable(group, at: node) else { return }
             checkWipe(of: group, at: node)
+            if node.keepsReplica(of: group), !keepRemnant(of: group, at: node) { return }
             record(.management, node, about: group, "wipes its replica")
             removeReplica(of: group, at: node)
-        } else if node.epochKeys.removeValue(forKey: group) == nil, node.disk.isSwept {
+        } else if node.epochKeys.removeValue(forKey: group) == nil, node.disk.isSwept, !node.hasRemnant(of: group) {
             let done = DirectoryCommand.Body.confirmWipe(
                 group: group.rawValue, node: departure.node, version: departure.version)
             perform(.tellDirectory(done), for: group, at: node)

@@ -147,6 +147,7 @@ final class SimulatedNode {
     /// Its program knows no feature level of changes.
     var isOutdated = false
     var epochKeys: [GroupID: SimulatedEpochStore] = [:]
+    var remnants: [SimulatedRemnant] = []
     /// Its topology file: the endpoints of all machines, in their order.
     var file: [EndpointPair] = []
     /// What its process listens at; it registers the last.

@@ -155,6 +155,8 @@ package enum RareEvent: Int, Hashable, Sendable, CaseIterable {
     case earlierDiskTurnedAway, earlierDiskFenced, earlierDiskMetEmptyDisk
     case backupRestored, restoreTakenOver, restoreAbandoned, abandonRefused, changesRedone, heldPlacementOpened
     case keysRestoredInPart, versionReturned
+    case remnantWritten, remnantHadUnappliedKey, remnantHadLostVersion, remnantAwaitedVoters, remnantErased
+    case remnantGivenUp
     case auditRowWritten, auditRowNotRepeated, auditGapNoted
     case retentionShortened, pruneApproved
     case versionDelivered, rotationAwaitedPartner, lateAnswerRefused, keyWithheld, ownerEndedLease, leaseEndedByCount

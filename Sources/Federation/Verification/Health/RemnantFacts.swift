@@ -1,0 +1,61 @@
+/// The rows of a replica that a node has given up, and keeps in its data directory.
+package struct RemnantFacts: Sendable {
+    /// How the remnant stands to its placement.
+    package enum Standing: Sendable {
+        case notCompared
+        /// It has so many versions that the placement does not know.
+        case source(keyVersions: Int, secretVersions: Int)
+        case awaitsFullStrength
+        case unreadable
+    }
+
+    let placement: String
+    /// Within the node's data directory.
+    let folder: String
+    let standing: Standing
+
+    package init(of placement: String, in folder: String, standing: Standing) {
+        self.placement = placement
+        self.folder = folder
+        self.standing = standing
+    }
+}
+
+extension Diagnosis {
+    /// A remnant is a failure unless the placement is known to have all its keys and secrets.
+    mutating func examine(_ remnant: RemnantFacts, of node: String) {
+        let name = remnant.placement
+        let giveUp = "To give it up for good, remove \(remnant.folder) from the node's data directory"
+        let (severity, text, advice): (Severity, String, String) =
+            switch remnant.standing {
+            case .source(let keyVersions, let secretVersions):
+                (
+                    .failure, "with \(Self.count(keyVersions, secretVersions)) that the placement lacks",
+                    "keep this disk. If a backup has them, add them with 'claviger restore \(name) --tenant NAME'. "
+                        + giveUp
+                )
+            case .notCompared:
+                (
+                    .failure, "that no holder has compared with the placement yet",
+                    "keep this disk. The comparison needs a quorum of \(name), and a holder of this version"
+                )
+            case .unreadable:
+                (
+                    .failure, "that cannot be read",
+                    "keep this disk, and see the node's log for the cause. \(giveUp)"
+                )
+            case .awaitsFullStrength:
+                (
+                    .warning, "whose keys and secrets the placement has too",
+                    "the node erases it once \(name) is open and has all its voters"
+                )
+            }
+        let subject = name.isEmpty ? "a folder of remnants" : "a remnant of \(name)"
+        add(severity, .remnant, node, "keeps \(subject) \(text)", advice: advice, placement: name)
+    }
+
+    private static func count(_ keyVersions: Int, _ secretVersions: Int) -> String {
+        let counts = [(keyVersions, "key version"), (secretVersions, "secret version")].filter { $0.0 > 0 }
+        return counts.map { count, noun in "\(count) \(noun)\(count == 1 ? "" : "s")" }.joined(separator: " and ")
+    }
+}

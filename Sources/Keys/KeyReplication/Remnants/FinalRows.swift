@@ -1,0 +1,110 @@
+import Cluster
+import KeyModel
+package import Raft
+package import Storage
+
+/// A replica's rows, and the entries of its log that it has not applied.
+package struct ReplicaState: Sendable {
+    /// Nil if nothing is applied.
+    fileprivate let snapshot: (any SnapshotSource)?
+    fileprivate let applied: LogPosition
+    fileprivate let tail: [LogEntry]
+
+    /// Call it on the thread that applies the log, so that the rows and the log belong together. It reads no row.
+    package init(of group: GroupID, in store: any NodeStore) throws {
+        guard let stored = try store.groups().first(where: { $0.group == group }) else {
+            throw CodecError("the store has no group \(group.rawValue)")
+        }
+        let log = try store.log(of: group)
+        let end = LogIndex(log.lastIndex.rawValue + 1)
+        var tail: [LogEntry] = []
+        while case let last = tail.last?.index ?? stored.applied.index, last < log.lastIndex {
+            let entries = try log.entries(from: LogIndex(last.rawValue + 1), to: end, maxBytes: 1 << 20)
+            guard !entries.isEmpty else { throw LogReadError.unavailable }
+            tail += entries
+        }
+        self.tail = tail
+        applied = stored.applied
+        snapshot = stored.applied == .zero ? nil : try store.snapshot(of: group)
+    }
+}
+
+/// A replica's rows after its whole log. The leader may have acknowledged any entry that the replica has stored,
+/// without telling the replica so.
+package struct FinalRows: Sendable {
+    package let image: KeyImage
+    /// The rows as a backup has them.
+    package let runs: BackupRuns
+
+    /// Applies the log's tail to a copy of the rows, which takes seconds for a large group. `replica` must be new.
+    /// Throws if a row or an entry cannot be read.
+    package init(of state: ReplicaState, replayingOn replica: KeyReplica) throws {
+        let rows = try CopiedRows(state.snapshot)
+        replica.didLoad(rows, at: state.applied)
+        var transaction = TableTransaction(rows)
+        for entry in state.tail where entry.kind == .normal && !entry.payload.isEmpty {
+            guard let (envelope, body) = ProposalEnvelope.decode(entry.payload) else {
+                throw CodecError("entry \(entry.index.rawValue) has an unknown format")
+            }
+            guard envelope.kind == .command else { continue }
+            if case .halt(let reason) = replica.apply(Array(body), at: entry.position, to: &transaction) {
+                throw CodecError(reason)
+            }
+        }
+        let changes = transaction.changes
+        replica.didCommit(changes, at: state.tail.last?.position ?? state.applied)
+        if let damage = replica.view.damage { throw CodecError(damage) }
+        image = replica.view.image()
+        let earlier = try state.snapshot.flatMap { [image] in image.hasStoredBodies ? try SnapshotBodySource($0) : nil }
+        runs = BackupRuns(of: image, issued: image, bodies: FinalBodies(changes, over: earlier))
+    }
+}
+
+/// The rows of a snapshot in memory. Parts of stored bodies are empty, because they are large and apply reads none.
+private struct CopiedRows: TableReader {
+    /// In the order of their keys.
+    private var rows: [TableRow] = []
+
+    init(_ snapshot: (any SnapshotSource)?) throws(StorageError) {
+        guard let snapshot else { return }
+        var parser = SnapshotRowParser()
+        for sequence in 0...snapshot.descriptor.lastChunk {
+            for var row in try parser.feed(snapshot.chunk(sequence).bytes) {
+                if row.key.first == RowKey.Kind.resourcePart.rawValue { row.value = [] }
+                rows.append(row)
+            }
+        }
+        try parser.finish(announced: snapshot.descriptor.totalRows)
+    }
+
+    func value(for key: [UInt8]) -> [UInt8]? {
+        let place = partition(count: rows.count) { rows[$0].key.lexicographicallyPrecedes(key) }
+        return place < rows.count && rows[place].key == key ? rows[place].value : nil
+    }
+
+    func rows(withPrefix prefix: [UInt8], after: [UInt8]?, limit: Int) -> [TableRow] {
+        let first = partition(count: rows.count) { place in
+            let key = rows[place].key
+            return key.lexicographicallyPrecedes(prefix) || after?.lexicographicallyPrecedes(key) == false
+        }
+        return Array(rows[first...].prefix(limit).prefix { $0.key.starts(with: prefix) })
+    }
+}
+
+/// The parts that the log's tail has written, and those from before.
+private struct FinalBodies: StoredBodySource, Sendable {
+    private var written: [[UInt8]: [UInt8]] = [:]
+    private let earlier: SnapshotBodySource?
+
+    init(_ changes: TableChanges, over earlier: SnapshotBodySource?) {
+        self.earlier = earlier
+        for write in changes.writes where write.key.first == RowKey.Kind.resourcePart.rawValue {
+            written[write.key] = write.value
+        }
+    }
+
+    func part(at rowKey: [UInt8]) throws(CodecError) -> [UInt8]? {
+        if let part = written[rowKey] { return part }
+        return try earlier?.part(at: rowKey)
+    }
+}
