@@ -685,6 +685,18 @@ let package = Package(
         .testTarget(name: "PolicyTextTests", dependencies: ["KeyModel", "PolicyText", "TestSupport"]),
         .testTarget(
             name: "AdministrationTests", dependencies: ["Administration", "ClientAPI", "KeyModel", "PolicyText"]),
+        .testTarget(
+            name: "BackupJobsTests",
+            dependencies: [
+                "Administration", "Backup", "BackupJobs", "Bytes", "ClientAPI", "KeyCrypto", "ObjectStorage",
+                "TestSupport",
+            ]),
+        .testTarget(
+            name: "AuditExportTests",
+            dependencies: [
+                "Administration", "AuditExport", "AuditFormats", "ClientAPI", "Files", "ProgramSupport", "TestSupport",
+                nioHTTP1,
+            ]),
         .testTarget(name: "ConsoleServerTests", dependencies: ["ClientAPI", "ConsoleServer", protobuf]),
         .testTarget(
             name: "DatabaseServingTests",
@@ -776,7 +788,7 @@ let waiting = [
     "LocalDeploymentTests", "NodeEndpointsTests", "ObjectStorageTests", "AuditTests", "BackupTests", "ComplianceTests",
     "ChaosTests", "ReferenceTests", "PeeringTests", "SealingTests", "UnaryGRPCTests", "TransportTests",
     "HTTPServerTests", "AWSKMSTests", "VaultAPITests", "ConsoleServerTests", "DatabaseServingTests",
-    "DataKeyCachingTests", "AdministrationTests", "PolicyTextTests",
+    "DataKeyCachingTests", "AdministrationTests", "PolicyTextTests", "BackupJobsTests", "AuditExportTests",
 ]
 for target in package.targets where waiting.contains(target.name) {
     target.swiftSettings?.append(.unsafeFlags(["-Onone"]))

@@ -1,33 +1,14 @@
 package import Administration
 import AuditFormats
 import Bytes
-package import ClientAPI
+import ClientAPI
 import FoundationEssentials
 import ProgramSupport
 
 /// Delivers what is new in the logs of nodes. The cursor and the metrics move only behind a confirmed delivery, so no
 /// record is skipped.
 package struct AuditFollower {
-    /// How far a log is delivered if the destination confirms what it was handed.
-    private struct Advance {
-        var place: AuditCursor.Place
-        /// The end of the node's log.
-        var last: Int64
-        /// When the log was read to its end, in seconds since 1970.
-        var caughtUp: Int64?
-        /// Records that were pruned before they were read.
-        var missed: Int64
-        /// Whether policies may have hidden records on the way.
-        var isPartial: Bool
-        /// False once a later read of the log has failed.
-        var isLatestAttempt = true
-    }
-
-    private struct Trouble {
-        var problem: String
-        var pause: Duration
-        var retry: ContinuousClock.Instant
-    }
+    private typealias Advance = ExportProgress.Advance
 
     /// A page that a task has read, which is handed over only if the log's position is still `after`.
     private struct Read {
@@ -45,25 +26,29 @@ package struct AuditFollower {
     }
 
     /// From one read of a log to the next. A lost node takes along the records of this time and of one delivery.
-    private static let pollInterval = Duration.milliseconds(200)
+    static let pollInterval = Duration.milliseconds(200)
     /// Between two writes of the metrics, and between two searches for new holders.
     private static let housekeeping = Duration.seconds(1)
 
-    let client: FailoverClient
+    let logs: any AuditLogs
     let request: AuditSource.Request
     let destination: any AuditDestination
-    package var cursor = AuditCursor()
     package var cursorPath: String?
     package var metrics = ExportMetrics()
     /// Whether a log that the cursor does not know is followed from its end.
     package var beginsAtEnd = false
     /// Whether the user is told which records the logs lack.
     package var notesGaps = false
-    private var unconfirmed: [AuditSource: Advance] = [:]
-    private var troubles: [AuditSource: Trouble] = [:]
+    private var progress = ExportProgress()
+    private var troubles: [AuditSource: (trouble: SourceTrouble, retry: ContinuousClock.Instant)] = [:]
 
-    package init(client: FailoverClient, request: AuditSource.Request, destination: any AuditDestination) {
-        self.client = client
+    package var cursor: AuditCursor {
+        get { progress.cursor }
+        set { progress.cursor = newValue }
+    }
+
+    package init(logs: any AuditLogs, request: AuditSource.Request, destination: any AuditDestination) {
+        self.logs = logs
         self.request = request
         self.destination = destination
     }
@@ -93,16 +78,16 @@ package struct AuditFollower {
             var sources = first
             var reading: Set<AuditSource> = []
             var due: [AuditSource: ContinuousClock.Instant] = [:]
-            let client = client
+            let logs = logs
             tasks.addTask { try await Self.tick() }
-            tasks.addTask { try await Self.survey(placement, at: nodes, by: client) }
+            tasks.addTask { try await Self.survey(placement, at: nodes, in: logs) }
             while true {
                 for source in sources where reading.insert(source).inserted {
                     let start = max(troubles[source]?.retry ?? .now, due[source] ?? .now)
                     var request = request
                     // This also tells the node how far its log was handed over.
-                    request.after = position(in: source)?.sequence ?? 0
-                    tasks.addTask { [request] in try await Self.read(source, request, at: start, by: client) }
+                    request.after = progress.position(in: source)?.sequence ?? 0
+                    tasks.addTask { [request] in try await Self.read(source, request, at: start, in: logs) }
                 }
                 switch try await tasks.next() {
                 case .read(let read):
@@ -113,7 +98,7 @@ package struct AuditFollower {
                 case .survey(let found):
                     sources = found ?? sources
                     metrics.report(on: sources)
-                    tasks.addTask { try await Self.survey(placement, at: nodes, by: client) }
+                    tasks.addTask { try await Self.survey(placement, at: nodes, in: logs) }
                 case .tick, nil:
                     try metrics.write()
                     tasks.addTask { try await Self.tick() }
@@ -129,23 +114,23 @@ package struct AuditFollower {
 
     private static func read(
         _ source: AuditSource, _ request: AuditSource.Request, at start: ContinuousClock.Instant,
-        by client: FailoverClient
+        in logs: any AuditLogs
     ) async throws -> Event {
         try await Task.sleep(until: start, clock: .continuous)
         let began = ContinuousClock.now
         do {
-            let page = try await source.page(request, by: client)
+            let page = try await logs.page(of: source, request, notingGaps: false)
             return .read(Read(source: source, after: request.after, began: began, result: .success(page)))
         } catch {
             return .read(Read(source: source, after: request.after, began: began, result: .failure(error)))
         }
     }
 
-    private static func survey(_ placement: String?, at nodes: [String], by client: FailoverClient) async throws
+    private static func survey(_ placement: String?, at nodes: [String], in logs: any AuditLogs) async throws
         -> Event
     {
         try await Task.sleep(for: housekeeping)
-        return .survey(try? await AuditSource.all(of: placement, at: nodes, by: client))
+        return .survey(try? await logs.sources(of: placement, at: nodes))
     }
 
     private static func tick() async throws -> Event {
@@ -171,7 +156,7 @@ package struct AuditFollower {
             var request = request
             request.after = cursor[source]?.sequence ?? 0
             request.limit = 1
-            guard let page = try? await source.page(request, by: client).page else { continue }
+            guard let page = try? await logs.page(of: source, request, notingGaps: false).page else { continue }
             let isSameLog = cursor[source]?.log == Hexadecimal.encode(page.log)
             metrics[source].lag = max(0, page.last - (isSameLog ? request.after : 0))
         }
@@ -193,7 +178,7 @@ package struct AuditFollower {
             postpone(source, because: "\(error)", isNodeAway: [.unreachable, .deadlineExceeded].contains(error.code))
         } catch let failure as DeliveryFailure {
             try Task.checkCancellation()
-            unconfirmed[source] = nil
+            progress.unconfirmed[source] = nil
             postpone(source, because: "\(failure)")
             postponeUnconfirmed(because: failure)
         }
@@ -207,24 +192,20 @@ package struct AuditFollower {
     }
 
     private mutating func postponeUnconfirmed(because failure: DeliveryFailure) {
-        for source in Array(unconfirmed.keys) { postpone(source, because: "\(failure)") }
-        unconfirmed = [:]
+        for source in Array(progress.unconfirmed.keys) { postpone(source, because: "\(failure)") }
+        progress.unconfirmed = [:]
     }
 
-    /// The pause doubles up to 30 seconds, because each attempt may leave a record. A node that is away records
-    /// nothing, and is asked as often as ever, because it serves calls from the moment of its return.
     private mutating func postpone(_ source: AuditSource, because problem: String, isNodeAway: Bool = false) {
         noteFailure(of: source)
-        let earlier = troubles[source]
-        let isKnown = earlier?.problem == problem || isNodeAway && earlier?.pause == Self.pollInterval
-        if !isKnown { Console.complain("claviger: \(source): \(problem)") }
-        let pause = isNodeAway ? Self.pollInterval : min(.seconds(30), max(.seconds(1), (earlier?.pause ?? .zero) * 2))
-        troubles[source] = Trouble(problem: problem, pause: pause, retry: .now + pause)
+        let trouble = SourceTrouble(problem, isNodeAway: isNodeAway, after: troubles[source]?.trouble)
+        if trouble.isNews { Console.complain("claviger: \(source): \(problem)") }
+        troubles[source] = (trouble, .now + trouble.pause)
     }
 
     private mutating func noteFailure(of source: AuditSource) {
         metrics[source].isUp = false
-        unconfirmed[source]?.isLatestAttempt = false
+        progress.unconfirmed[source]?.isLatestAttempt = false
     }
 
     // MARK: - One page
@@ -236,14 +217,12 @@ package struct AuditFollower {
         let (page, records) = try await nextPage(of: source, with: read)
         metrics[source].lag = page.last - (cursor[source]?.sequence ?? 0)
         reportHidden(before: page, of: source)
-        let isComplete = !page.truncated || page.next >= goal
-        let earlier = unconfirmed[source]
-        var advance = Advance(
-            place: AuditCursor.Place(page, sequence: page.next), last: page.last,
-            caughtUp: isComplete ? Int64(Date().timeIntervalSince1970) : earlier?.caughtUp,
-            missed: (earlier?.missed ?? 0) + reportPruned(before: page, of: source),
-            isPartial: earlier?.isPartial == true || page.partial && page.next > position(in: source)?.sequence ?? 0)
-        if records.isEmpty, earlier == nil {
+        if let pruned = progress.pruned(before: page, from: source) {
+            Console.complain(
+                "claviger: \(source): records \(pruned.lowerBound) to \(pruned.upperBound) no longer exist on the node")
+        }
+        let advance = progress.advance(over: page, from: source, goal: goal, now: Int64(Date().timeIntervalSince1970))
+        if records.isEmpty, progress.unconfirmed[source] == nil {
             try commit([source: advance])
             return page
         }
@@ -251,62 +230,39 @@ package struct AuditFollower {
             if !records.isEmpty { try await destination.deliver(records) }
         } catch let failure as DeliveryFailure {
             guard let received = failure.receivedThrough else { throw failure }
-            advance.place.sequence = received
-            advance.caughtUp = nil
-            advance.isLatestAttempt = false
-            try commit([source: advance])
+            try commit([source: advance.cut(after: received)])
             throw failure
         }
-        unconfirmed[source] = advance
+        progress.unconfirmed[source] = advance
         if destination.isConfirmationDue { try await confirm() }
         return page
     }
-
-    /// How far the log was handed over.
-    private func position(in source: AuditSource) -> AuditCursor.Place? { unconfirmed[source]?.place ?? cursor[source] }
 
     /// A new log is read from its beginning.
     private mutating func nextPage(
         of source: AuditSource, with read: Read?
     ) async throws -> (page: AuditSource.Page, records: [ExportedRecord]) {
         let fetched = try read?.result.get()
-        if beginsAtEnd, position(in: source) == nil {
-            var last = AuditSource.Request()
-            last.newestFirst = true
-            last.limit = 1
-            cursor[source] = try await source.read(last, by: client) { _ in false }
-        }
+        if beginsAtEnd, progress.position(in: source) == nil { cursor[source] = try await logs.end(of: source) }
         var request = request
         while true {
-            request.after = position(in: source)?.sequence ?? 0
+            request.after = progress.position(in: source)?.sequence ?? 0
             let (page, records) =
                 if let fetched, read?.after == request.after { fetched } else {
-                    try await source.page(request, notingGaps: notesGaps, by: client)
+                    try await logs.page(of: source, request, notingGaps: notesGaps)
                 }
-            guard let place = position(in: source) else { return (page, records) }
-            guard place.log == Hexadecimal.encode(page.log) else {
+            switch progress.continuity(of: page, from: source) {
+            case .continues: return (page, records)
+            case .newLog(let end):
                 Console.complain(
-                    "claviger: \(source): the node has a new audit log; the previous log ended after record "
-                        + "\(place.sequence)")
-                cursor[source] = nil
-                unconfirmed[source] = nil
-                continue
-            }
-            guard page.last >= place.sequence else {
+                    "claviger: \(source): the node has a new audit log; the previous log ended after record \(end)")
+                progress.restart(source)
+            case .shrunk(let end):
                 throw ClientError(
                     .corruption,
-                    "the audit log now ends at record \(page.last), but it had already reached record \(place.sequence)"
-                )
+                    "the audit log now ends at record \(page.last), but it had already reached record \(end)")
             }
-            return (page, records)
         }
-    }
-
-    /// Returns how many records were pruned before they were read.
-    private func reportPruned(before page: AuditSource.Page, of source: AuditSource) -> Int64 {
-        guard let read = position(in: source)?.sequence, page.first - 1 > read else { return 0 }
-        Console.complain("claviger: \(source): records \(read + 1) to \(page.first - 1) no longer exist on the node")
-        return page.first - 1 - read
     }
 
     /// An export that is complete from here on must not pass for complete as a whole.
@@ -320,17 +276,13 @@ package struct AuditFollower {
 
     private mutating func confirm() async throws {
         try await destination.confirm()
-        try commit(unconfirmed)
-        unconfirmed = [:]
+        try commit(progress.unconfirmed)
+        progress.unconfirmed = [:]
     }
 
     private mutating func commit(_ advances: [AuditSource: Advance]) throws {
         let before = cursor
-        for (source, advance) in advances {
-            cursor[source] = advance.place
-            if advance.isPartial { cursor.noteHiddenRecords(of: source, before: advance.place) }
-        }
-        cursor.file = destination.end
+        progress.commit(advances, fileEnd: destination.end)
         if let cursorPath, cursor != before { try cursor.write(to: cursorPath) }
         for (source, advance) in advances {
             metrics[source].lag = advance.last - advance.place.sequence

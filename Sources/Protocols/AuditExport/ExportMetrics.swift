@@ -7,15 +7,16 @@ import ProgramSupport
 ///
 /// A run continues the values that the file has, so one that fails still shows when the last one succeeded.
 package final class ExportMetrics {
-    struct Values {
+    /// The samples of one log.
+    package struct Values {
         /// Rows of the node's log behind the cursor, as of its last answer. Nil before the first.
-        var lag: Int64?
+        package var lag: Int64?
         /// When everything was delivered last, in seconds since 1970. Zero for never.
-        var caughtUp: Int64 = 0
-        var isUp = false
-        var missed: Int64 = 0
+        package var caughtUp: Int64 = 0
+        package var isUp = false
+        package var missed: Int64 = 0
         /// Whether the export lacks records that policies have hidden.
-        var isPartial = false
+        package var isPartial = false
     }
 
     private enum Family: String, CaseIterable {
@@ -69,7 +70,7 @@ package final class ExportMetrics {
 
     var isWanted: Bool { path != nil }
 
-    subscript(source: AuditSource) -> Values {
+    package subscript(source: AuditSource) -> Values {
         get { values[source] ?? Values() }
         set { values[source] = newValue }
     }

@@ -72,7 +72,7 @@ struct AuditCommand: ParsableCommand {
                 if target.syslog != nil { Console.complain("claviger: \(ExportTarget.syslogCaveat)") }
                 var request = AuditSource.Request()
                 request.jurisdictions = jurisdiction
-                var follower = AuditFollower(client: client, request: request, destination: destination)
+                var follower = AuditFollower(logs: client, request: request, destination: destination)
                 follower.cursor = place
                 follower.cursorPath = cursor
                 follower.metrics = state

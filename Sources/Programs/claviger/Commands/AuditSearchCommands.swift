@@ -54,7 +54,7 @@ extension AuditCommand {
                 let view = selection.makeEventView()
                 let destination: any AuditDestination = if let view { view } else { console }
                 var follower = AuditFollower(
-                    client: client, request: selection.conditions.request, destination: destination)
+                    logs: client, request: selection.conditions.request, destination: destination)
                 var latest: [ExportedRecord] = []
                 var isEmpty = true
                 var failures = SourceFailures()
@@ -108,7 +108,7 @@ extension AuditCommand {
                     if let view { try view.collect(records) } else { try console.deliver(records) }
                 }
                 var follower = AuditFollower(
-                    client: client, request: selection.conditions.request, destination: destination)
+                    logs: client, request: selection.conditions.request, destination: destination)
                 follower.notesGaps = true
                 let sources = try await selection.scope.sources(notingGaps: true, by: client)
                 let failures = try await follower.catchUp(with: sources)

@@ -94,7 +94,9 @@ struct BackupCommand: ParsableCommand {
             let outcome = try await job.recording(.prune, of: source.placement.name) {
                 try await federation.use { client in
                     try await source.use { archive in
-                        var pruner = BackupPruner(client, archive, shares: shares.check, isDryRun: dryRun)
+                        var pruner = BackupPruner(archive, shares: shares.check, isDryRun: dryRun) {
+                            try await client.backupRetention(of: source.placement.name)
+                        }
                         return try await pruner.run()
                     }
                 }

@@ -135,7 +135,7 @@ struct CustodianCommand: ParsableCommand {
                 try await custodian.withShares { location in
                     let shares = try await CustodianShares(of: principal, keys: keys, at: location, client: client)
                     let wiper = ShareWiper(
-                        shares: shares, location: location, client: client, alsoAbsent: alsoAbsent,
+                        shares: shares, location: location, ledger: client, alsoAbsent: alsoAbsent,
                         alsoUnlisted: alsoUnlisted, lost: lost)
                     return try await wiper.run()
                 }

@@ -144,7 +144,7 @@ extension CustodianCommand {
             let principal = try custodian.principal()
             return try await custodian.federation.use { client in
                 let shares = try await CustodianShares(of: principal, keys: [key], at: location, client: client)
-                try await shares.finding.report(of: location.placement, to: client)
+                try await client.report(shares.finding, in: location.placement)
                 var problems = shares.finding.problems(schedule: shares.schedule, files: shares.files)
                 if let current = shares.currentFingerprint, current != key.fingerprint {
                     problems.append("new shares of \(principal) are encrypted for another key, \(current)")

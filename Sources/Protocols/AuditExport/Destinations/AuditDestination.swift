@@ -22,8 +22,13 @@ extension AuditDestination {
 }
 
 /// A delivery that failed and may work later.
-struct DeliveryFailure: Error, CustomStringConvertible {
-    let description: String
+package struct DeliveryFailure: Error, CustomStringConvertible {
+    package let description: String
     /// The number of the last record of this delivery that has a receipt nevertheless.
-    var receivedThrough: Int64?
+    let receivedThrough: Int64?
+
+    package init(description: String, receivedThrough: Int64? = nil) {
+        self.description = description
+        self.receivedThrough = receivedThrough
+    }
 }

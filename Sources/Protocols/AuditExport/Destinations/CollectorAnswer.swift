@@ -1,11 +1,11 @@
 import AuditFormats
 import FoundationEssentials
-import HTTPClient
-import NIOHTTP1
+package import NIOHTTP1
 
 /// Why a request to a collector has no receipt.
-struct CollectorRefusal: Error {
-    enum Remedy {
+package struct CollectorRefusal: Error {
+    /// What may lead to a receipt.
+    package enum Remedy: Equatable, Sendable {
         case none
         case smallerBatch
         /// With the pause that the collector asked for.
@@ -14,26 +14,26 @@ struct CollectorRefusal: Error {
         case retrySmaller
     }
 
-    let problem: String
-    var remedy = Remedy.none
+    package let problem: String
+    package var remedy = Remedy.none
 }
 
 /// Judges the answer of an HTTP collector.
-struct CollectorAnswer {
+package struct CollectorAnswer {
     /// The fields of a JSON answer by which collectors report an outcome.
-    struct Fields: Decodable {
+    package struct Fields: Decodable {
         private enum Key: String, CodingKey {
             case code, ackId, ackID, acks, error, errors, success, ok, status
         }
 
         /// Splunk's code, which is 0 for success.
-        let code: Int?
+        package let code: Int?
         /// Splunk's number for asking whether a batch was indexed, and its answers by that number.
-        let acknowledgement: UInt64?
-        let acknowledged: [String: Bool]?
+        package let acknowledgement: UInt64?
+        package let acknowledged: [String: Bool]?
         let reportsFailure: Bool
 
-        init(from decoder: any Decoder) throws {
+        package init(from decoder: any Decoder) throws {
             let fields = try decoder.container(keyedBy: Key.self)
             func value<Value: Decodable>(_ key: Key, as type: Value.Type) -> Value? {
                 try? fields.decode(type, forKey: key)
@@ -62,13 +62,20 @@ struct CollectorAnswer {
     private static let longestPauseSeconds = 60
     private static let wordsOfReceipt = ["", "ok", "success", "accepted", "created", "received"]
 
-    let answer: HTTPAnswer
+    private let head: HTTPResponseHead
+    private let body: [UInt8]
     /// What the request had that no message may repeat.
-    let secrets: [String]
+    private let secrets: [String]
+
+    package init(head: HTTPResponseHead, body: [UInt8], secrets: [String]) {
+        self.head = head
+        self.body = body
+        self.secrets = secrets
+    }
 
     /// Returns the fields of a receipt, or nil for one that is no JSON.
-    func receipt() throws(CollectorRefusal) -> Fields? {
-        let status = answer.head.status.code
+    package func receipt() throws(CollectorRefusal) -> Fields? {
+        let status = head.status.code
         guard [200, 201, 202, 204].contains(status) else { throw refusal }
         guard status == 204 || !isWebPage else {
             throw CollectorRefusal(
@@ -76,7 +83,7 @@ struct CollectorAnswer {
                     "the server returned \(status) with a web page instead of an acknowledgement. Check the URL, and "
                     + "whether a proxy requires a login")
         }
-        if let fields = try? JSONDecoder().decode(Fields.self, from: Data(answer.body)) {
+        if let fields = try? JSONDecoder().decode(Fields.self, from: Data(body)) {
             guard fields.reportsFailure else { return fields }
             throw CollectorRefusal(problem: "the server returned \(status), but reported an error\(quotation)")
         }
@@ -89,7 +96,7 @@ struct CollectorAnswer {
     }
 
     private var refusal: CollectorRefusal {
-        let status = answer.head.status.code
+        let status = head.status.code
         let problem = "the server returned \(status)\(quotation)"
         let unexplained = quotation.isEmpty ? "\(problem). Check the collector's log for the reason" : problem
         switch status {
@@ -106,26 +113,26 @@ struct CollectorAnswer {
         case 404, 405: return CollectorRefusal(problem: "\(problem). Check the path in --https")
         case 413: return CollectorRefusal(problem: problem, remedy: .smallerBatch)
         case 408, 429, 500, 502...599:
-            let asked = answer.head.headers.first(name: "retry-after").flatMap { Int($0) }
+            let asked = head.headers.first(name: "retry-after").flatMap { Int($0) }
             let pause = asked.map { Duration.seconds(min(max($0, 0), Self.longestPauseSeconds)) }
             return CollectorRefusal(problem: unexplained, remedy: .retry(after: pause))
         default: return CollectorRefusal(problem: unexplained)
         }
     }
 
-    private var text: String { String(decoding: answer.body, as: UTF8.self) }
+    private var text: String { String(decoding: body, as: UTF8.self) }
 
     private var isWebPage: Bool {
-        let types = answer.head.headers["content-type"].flatMap { $0.lowercased().split { "; ".contains($0) } }
+        let types = head.headers["content-type"].flatMap { $0.lowercased().split { "; ".contains($0) } }
         let first = text.first { !$0.isWhitespace && $0 != "\u{FEFF}" }
         return types.contains { $0.hasSuffix("html") || $0.hasSuffix("html+xml") } || first == "<"
     }
 
     /// The beginning of the body after a colon. Empty if there is none, or if it has a piece of a secret.
     private var quotation: String {
-        let shown = Array(answer.body.prefix(200))
+        let shown = Array(body.prefix(200))
         // The look goes beyond the cut, so that the first bytes of a secret are not shown either.
-        let examined = answer.body.prefix(shown.count + 8)
+        let examined = body.prefix(shown.count + 8)
         let quotesSecret = secrets.contains { secret in
             let bytes = Array(secret.utf8)
             let width = min(bytes.count, 6)

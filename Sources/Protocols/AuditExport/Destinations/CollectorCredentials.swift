@@ -1,9 +1,9 @@
 import Administration
-import Files
-import NIOHTTP1
+package import Files
+package import NIOHTTP1
 
 /// The files with a collector's token and headers. They are read for each request, and no error quotes them.
-struct CollectorCredentials {
+package struct CollectorCredentials {
     private static let fileLimit = 16 << 10
     /// Headers that frame the request.
     private static let reserved = ["host", "content-length", "transfer-encoding", "content-encoding", "connection"]
@@ -13,7 +13,14 @@ struct CollectorCredentials {
     /// The word before the token in the Authorization header.
     let scheme: String
 
-    func headers() throws(LocatedError) -> HTTPHeaders {
+    package init(tokenFile: String?, headerFile: String?, scheme: String) {
+        self.tokenFile = tokenFile
+        self.headerFile = headerFile
+        self.scheme = scheme
+    }
+
+    /// Reads both files.
+    package func headers() throws(LocatedError) -> HTTPHeaders {
         try SecretFileOption.require(tokenFile, of: "--https-token-file")
         try SecretFileOption.require(headerFile, of: "--https-header-file")
         var headers = HTTPHeaders()

@@ -26,7 +26,7 @@ package struct CollectorURL: HTTPEndpoint, Sendable, CustomStringConvertible {
     package var description: String { url.origin }
 
     /// The parts that may be credentials: the query's values, and segments of the path that are too long for words.
-    var secrets: [String] {
+    package var secrets: [String] {
         let values = query.split(separator: "&").map { $0.drop { $0 != "=" }.dropFirst() }
         return (values + path.split(separator: "/").filter { $0.count >= 16 }).map(String.init)
     }

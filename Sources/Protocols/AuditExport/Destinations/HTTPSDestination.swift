@@ -8,7 +8,6 @@ import NIOSSL
 /// A collector that gets batches of lines by POST. A batch counts when the collector has answered it with a receipt.
 package final class HTTPSDestination: AuditDestination {
     package static let defaultBatchLimit = 512 << 10
-    private static let attempts = 5
     /// How long Splunk may take to index a batch.
     private static let indexingPatience = Duration.seconds(300)
     /// How long deliveries share a connection and its certificates. A handshake for each would add to the audit RPO.
@@ -64,28 +63,20 @@ package final class HTTPSDestination: AuditDestination {
     private func deliverBatch(from records: ArraySlice<ExportedRecord>, over connections: HTTPConnections) async throws
         -> Int
     {
-        var limit = batchLimit
-        var failures = 0
+        var attempts = BatchAttempts(limit: batchLimit)
         while true {
-            let (body, count) = batch(from: records, limit: limit)
+            let (body, count) = attempts.batch(of: records.lazy.map(line(of:)))
             do {
                 try await post(body, over: connections)
                 return count
             } catch let refusal as CollectorRefusal {
-                var pause = Duration.milliseconds(Int.random(in: 150...250) << failures)
-                switch refusal.remedy {
-                case .none: throw refusal
-                case .smallerBatch:
-                    guard count > 1 else { throw Self.tooLarge(records[records.startIndex], bytes: body.count) }
-                    limit = body.count / 2
-                    batchLimit = limit
-                    continue
-                case .retrySmaller: limit = body.count / 4
-                case .retry(let asked): pause = max(pause, asked ?? .zero)
+                let firstPause = Duration.milliseconds(Int.random(in: 150...250))
+                switch attempts.step(after: refusal.remedy, bytes: body.count, records: count, firstPause: firstPause) {
+                case .giveUp: throw refusal
+                case .recordTooLarge: throw Self.tooLarge(records[records.startIndex], bytes: body.count)
+                case .shrink: batchLimit = attempts.limit
+                case .retry(let pause): try await Task.sleep(for: pause)
                 }
-                failures += 1
-                guard failures < Self.attempts else { throw refusal }
-                try await Task.sleep(for: pause)
             }
         }
     }
@@ -98,18 +89,9 @@ package final class HTTPSDestination: AuditDestination {
                 + "collector's limit on the request size; the export then continues with that record")
     }
 
-    /// At least one record, and as many more as the limit allows.
-    private func batch(from records: ArraySlice<ExportedRecord>, limit: Int) -> (body: [UInt8], count: Int) {
-        var body: [UInt8] = []
-        var count = 0
-        for record in records {
-            let json = format.line(record)
-            let line = (splunk?.line(json, of: record) ?? json) + "\n"
-            guard count == 0 || body.count + line.utf8.count <= limit else { break }
-            body += line.utf8
-            count += 1
-        }
-        return (body, count)
+    private func line(of record: ExportedRecord) -> String {
+        let json = format.line(record)
+        return splunk?.line(json, of: record) ?? json
     }
 
     // MARK: - Requests
@@ -165,7 +147,7 @@ package final class HTTPSDestination: AuditDestination {
         } catch {
             throw Self.refusal(for: error)
         }
-        return try CollectorAnswer(answer: answer, secrets: secrets).receipt()
+        return try CollectorAnswer(head: answer.head, body: answer.body, secrets: secrets).receipt()
     }
 
     private static func refusal(for error: any Error) -> CollectorRefusal {

@@ -2,16 +2,16 @@ import AuditFormats
 import FoundationEssentials
 
 /// What Splunk's HTTP Event Collector (HEC) needs beyond a POST of lines. Its paths have `/services/collector`.
-struct SplunkCollector {
+package struct SplunkCollector {
     /// The endpoint that says whether a batch was indexed.
-    let acknowledgementPath: String
+    package let acknowledgementPath: String
     /// Splunk numbers batches by a channel that the client chooses. Nil if the URL's query names one.
-    let channel: String?
+    package let channel: String?
     /// The raw endpoint takes lines as they are; the others take events.
     private let isRaw: Bool
 
     /// Nil for the URL of another collector.
-    init?(_ url: CollectorURL) {
+    package init?(_ url: CollectorURL) {
         let segments = url.path.split(separator: "/")
         let start = segments.indices.first { segments[$0...].starts(with: ["services", "collector"]) }
         guard let start else { return nil }

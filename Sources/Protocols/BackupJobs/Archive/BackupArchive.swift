@@ -16,6 +16,12 @@ package struct BackupArchive: Sendable {
     let location: ObjectLocation
     let placement: String
 
+    package init(store: any ObjectStore, location: ObjectLocation, placement: String) {
+        self.store = store
+        self.location = location
+        self.placement = placement
+    }
+
     /// This machine's clock, in milliseconds since 1970.
     package static var now: Int64 { Int64(Date().timeIntervalSince1970 * 1000) }
 
@@ -224,7 +230,7 @@ extension ObjectStoreError {
 
     /// Whether Object Lock, a legal hold or a bucket's retention policy protects the object. Amazon S3 says that with
     /// the code of a missing right, so the server's message decides.
-    var isLock: Bool {
+    package var isLock: Bool {
         guard let code else { return false }
         let answer = description.ranges(of: code).first.map { description[$0.lowerBound...] } ?? ""
         let words = ["object lock", "objectlocked", "worm", "retention", "legal hold"]

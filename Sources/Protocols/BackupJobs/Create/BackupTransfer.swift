@@ -157,21 +157,20 @@ package struct BackupTransfer {
         return found.of(cluster: cluster)
     }
 
-    /// A backup behind one that the location had before would never be chosen as the newest.
     private func check(_ backup: BackupSummary, follows present: BackupCatalog) throws {
-        if let newest = present.backups.last, backup.wouldBury(newest) {
+        switch BackupObstacle(to: backup, in: present) {
+        case nil: return
+        case .wouldBury(let newest):
             throw LastingFailure(
                 "\(archive.location) has backup \(newest.id) with \(newest.keys.counted("key")), and placement "
                     + "\(archive.placement) does not descend from that backup: the placement was created again. "
                     + "Restore that backup with `claviger restore`, or use another \(setting)")
+        case .isBehind(let ahead):
+            throw LastingFailure(
+                "\(archive.location) has backup \(ahead.id) at \(ahead.place), and placement \(archive.placement) is "
+                    + "only at \(backup.place): the placement was created again, or was restored or recovered without "
+                    + "that backup. Restore that backup, or use another \(setting)")
         }
-        guard backup.generation != nil,
-            let ahead = present.backups.last(where: { $0.generation != nil && backup.sortsBefore($0) })
-        else { return }
-        throw LastingFailure(
-            "\(archive.location) has backup \(ahead.id) at \(ahead.place), and placement \(archive.placement) is only "
-                + "at \(backup.place): the placement was created again, or was restored or recovered without that "
-                + "backup. Restore that backup, or use another \(setting)")
     }
 
     private func unlisted(_ chunks: [String]) async throws -> [String] {

@@ -17,6 +17,17 @@ package struct CustodianShares {
 
     package var finding: ShareFinding { ShareFinding(for: custodian, schedule: schedule, files: files) }
 
+    package init(
+        of custodian: String, currentFingerprint: String?, fingerprints: [String], files: [ShareFile],
+        schedule: ShareSchedule
+    ) {
+        self.custodian = custodian
+        self.currentFingerprint = currentFingerprint
+        self.fingerprints = fingerprints
+        self.files = files
+        self.schedule = schedule
+    }
+
     /// Reads the folders of the given keys, of the caller's present key, and of former keys that can be found.
     package init(of custodian: String, keys: [CustodianKey], at location: ShareLocation, client: FailoverClient)
         async throws
@@ -50,11 +61,10 @@ package struct CustodianShares {
             }
             files += found
         }
-        self.custodian = custodian
-        self.files = files.without(federationsOtherThan: cluster)
-        currentFingerprint = current
-        fingerprints = own.sorted()
-        schedule = ShareSchedule(settings, files: self.files)
+        files = files.without(federationsOtherThan: cluster)
+        self.init(
+            of: custodian, currentFingerprint: current, fingerprints: own.sorted(), files: files,
+            schedule: ShareSchedule(settings, files: files))
     }
 }
 

@@ -1,13 +1,11 @@
 package import Backup
-import Bytes
-package import ClientAPI
 
 /// Which of the shares that a custodian should have are at the location, by the check values of their epoch keys in
 /// hexadecimal.
-package struct ShareFinding {
-    var present: [String] = []
+package struct ShareFinding: Sendable {
+    package var present: [String] = []
     /// Absent, damaged or unreadable.
-    var missing: [String] = []
+    package var missing: [String] = []
 
     /// Expects each share that the custodian holds and that is not due. One that only an unfinished backup has issued
     /// is expected once a file of it exists.
@@ -19,17 +17,6 @@ package struct ShareFinding {
             } else if !own.isEmpty || !schedule.isUnfinished(entry) {
                 missing.append(entry.checkValue)
             }
-        }
-    }
-
-    /// Tells the placement, so that the doctor and the alerts know. Older nodes take no reports.
-    package func report(of placement: String, to client: FailoverClient) async throws {
-        let bytes = { (values: [String]) in values.suffix(500).compactMap { Hexadecimal.decode($0) } }
-        do throws(ClientError) {
-            _ = try await client.reportShares(of: placement, present: bytes(present), missing: bytes(missing))
-        } catch {
-            // A placement that is closed for a restore takes none either.
-            guard error.code == .unsupported || error.code == .stale else { throw error }
         }
     }
 

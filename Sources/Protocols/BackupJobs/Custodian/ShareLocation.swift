@@ -8,12 +8,18 @@ import ProgramSupport
 
 /// A file in a custodian's folder.
 package struct ShareFile: Sendable {
-    let name: String
+    package let name: String
     let writtenAt: Int64?
     /// Nil for a file that is of no use.
     package var share: EpochShare?
     /// Why it is of no use.
     var problem = "the file is damaged, or is not a share"
+
+    package init(name: String, writtenAt: Int64?, share: EpochShare? = nil) {
+        self.name = name
+        self.writtenAt = writtenAt
+        self.share = share
+    }
 
     /// The check value of the epoch key. For a damaged file it comes from the name, if that has one.
     package var checkValue: String? { share?.label.epoch.checkValue ?? EpochShare.checkValue(inName: name) }

@@ -1,8 +1,4 @@
-import Administration
 import Backup
-import Bytes
-package import ClientAPI
-import FoundationEssentials
 import ObjectStorage
 import ProgramSupport
 
@@ -10,11 +6,11 @@ import ProgramSupport
 package struct ShareWiper {
     /// What was done. The lists have the numbers of epochs.
     package struct Outcome: Encodable, Sendable {
-        var confirmed: [UInt32] = []
-        var present: [UInt32] = []
-        var missing: [UInt32] = []
+        package var confirmed: [UInt32] = []
+        package var present: [UInt32] = []
+        package var missing: [UInt32] = []
         /// Shares of this federation that the placement does not list, and that are still there.
-        var unlisted: [UInt32] = []
+        package var unlisted: [UInt32] = []
         package var problems: [String] = []
 
         package var text: String { "wipes confirmed: \(confirmed.count)" }
@@ -22,19 +18,19 @@ package struct ShareWiper {
 
     let shares: CustodianShares
     let location: ShareLocation
-    let client: FailoverClient
+    let ledger: any ShareLedger
     let alsoAbsent: Bool
     let alsoUnlisted: Bool
     /// The epochs whose shares the custodian declares gone before their date.
     let lost: [UInt32]
 
     package init(
-        shares: CustodianShares, location: ShareLocation, client: FailoverClient, alsoAbsent: Bool, alsoUnlisted: Bool,
+        shares: CustodianShares, location: ShareLocation, ledger: any ShareLedger, alsoAbsent: Bool, alsoUnlisted: Bool,
         lost: [UInt32]
     ) {
         self.shares = shares
         self.location = location
-        self.client = client
+        self.ledger = ledger
         self.alsoAbsent = alsoAbsent
         self.alsoUnlisted = alsoUnlisted
         self.lost = lost
@@ -44,27 +40,14 @@ package struct ShareWiper {
 
     /// Wipes what is due, and reports the other shares to the placement.
     package func run() async throws -> Outcome {
-        var finding = shares.finding
+        let plan = try WipePlan(shares, lost: lost)
+        let finding = plan.finding
         var outcome = Outcome()
-        let missing = schedule.entries.filter { finding.missing.contains($0.checkValue) }
-        let givenUp = missing.filter { lost.contains($0.epoch) && !schedule.isOfNewestBackup($0) }
-        if let epoch = lost.first(where: { epoch in !givenUp.contains { $0.epoch == epoch } }) {
-            throw CommandFailure(
-                "--lost \(epoch): the share of this epoch is not missing, or the newest backup may need it")
-        }
-        var unlisted = unlistedFiles
-        if missing.contains(where: schedule.isOfNewestBackup) {
-            // An earlier backup may be the last one that still opens.
-            outcome.problems.append("no share is wiped while a share of the newest backup is missing")
-        } else {
-            try await wipe(schedule.entries.filter(schedule.isDue) + givenUp, outcome: &outcome)
-            finding.missing.removeAll { checkValue in givenUp.contains { $0.checkValue == checkValue } }
-            unlisted = try await wipe(unlisted: unlisted)
-        }
-        for file in shares.files where file.share == nil && !isListed(file) {
-            Console.complain("warning: \(file.complaint); the file is skipped")
-        }
-        try await finding.report(of: location.placement, to: client)
+        if plan.isBlocked { outcome.problems.append("no share is wiped while a share of the newest backup is missing") }
+        try await wipeListed(by: plan, outcome: &outcome)
+        let unlisted = try await wipeUnlisted(by: plan)
+        for file in plan.strays { Console.complain("warning: \(file.complaint); the file is skipped") }
+        try await ledger.report(finding, in: location.placement)
         outcome.present = epochs(of: finding.present)
         outcome.missing = epochs(of: finding.missing)
         outcome.unlisted = unlisted.compactMap { $0.share?.label.epoch.number }
@@ -73,12 +56,12 @@ package struct ShareWiper {
     }
 
     /// Removes every trace of the shares, lists the folders again, and confirms those that are gone.
-    private func wipe(_ entries: [ShareSchedule.Entry], outcome: inout Outcome) async throws {
-        guard !entries.isEmpty else { return }
-        let before = try await traces()
+    private func wipeListed(by plan: WipePlan, outcome: inout Outcome) async throws {
+        guard !plan.entries.isEmpty else { return }
+        let before = try await traces(by: plan)
         if let warning = before.warning { Console.complain("warning: \(warning)") }
         var failures: [String: String] = [:]
-        for entry in entries {
+        for entry in plan.entries {
             for name in before.names[entry.checkValue] ?? [] {
                 do throws(ObjectStoreError) {
                     try await location.store.remove(name)
@@ -87,31 +70,30 @@ package struct ShareWiper {
                 }
             }
         }
-        let after = try await traces()
-        for entry in entries {
+        let after = try await traces(by: plan)
+        for entry in plan.entries {
             let remainder = after.names[entry.checkValue].map { _ in "the location still lists it" }
             if let failure = failures[entry.checkValue] ?? remainder {
                 outcome.problems.append("the share of epoch \(entry.epoch) is not wiped: \(failure)")
                 continue
             }
-            guard entry.heldBy.contains(shares.custodian) else { continue }
-            let wasHere = (before.names[entry.checkValue] ?? []).contains { !isOfAnotherCustodian($0) }
-            guard wasHere || alsoAbsent || !schedule.isDue(entry) else {
+            switch plan.confirmation(of: entry, removed: before.names[entry.checkValue] ?? [], alsoAbsent: alsoAbsent) {
+            case .given:
+                try await ledger.confirmWipe(of: entry.checkValue, in: location.placement)
+                outcome.confirmed.append(entry.epoch)
+            case .withheld:
                 Console.complain(
                     "warning: the share of epoch \(entry.epoch) is due, but is not at this location; see --also-absent")
-                continue
+            case .notOwed: break
             }
-            _ = try await client.backupSettings(of: location.placement, .confirmShareWipe) {
-                $0.checkValue = Data(Hexadecimal.decode(entry.checkValue) ?? [])
-            }
-            outcome.confirmed.append(entry.epoch)
         }
     }
 
     /// Only a person can tell whether a backup still needs a share that the placement does not list. Returns the files
     /// that stay.
-    private func wipe(unlisted files: [ShareFile]) async throws -> [ShareFile] {
-        let past = files.filter { $0.share.map { schedule.isPast($0.label) } == true }
+    private func wipeUnlisted(by plan: WipePlan) async throws -> [ShareFile] {
+        let files = plan.unlisted
+        let past = plan.pastUnlisted
         guard !past.isEmpty else { return files }
         guard alsoUnlisted else {
             Console.complain(
@@ -121,7 +103,7 @@ package struct ShareWiper {
             return files
         }
         for file in past { try await location.store.remove(file.name) }
-        let after = try await traces()
+        let after = try await traces(by: plan)
         if let warning = after.warning { Console.complain("warning: \(warning)") }
         let left = Set(after.names.values.joined())
         if let file = past.first(where: { left.contains($0.name) }) {
@@ -132,7 +114,7 @@ package struct ShareWiper {
 
     /// The names of which the location keeps anything, by check value. A check value is 128 bits of one epoch key, so
     /// no share of another federation has one that this placement lists.
-    private func traces() async throws -> (names: [String: [String]], warning: String?) {
+    private func traces(by plan: WipePlan) async throws -> (names: [String: [String]], warning: String?) {
         var names: [String: [String]] = [:]
         var warning: String?
         for fingerprint in shares.fingerprints {
@@ -140,21 +122,11 @@ package struct ShareWiper {
             let traces = try await location.store.traces(prefix: folder)
             warning = warning ?? traces.warning
             for name in traces.names {
-                let read = shares.files.first { $0.name == name }?.checkValue
-                guard let checkValue = read ?? EpochShare.checkValue(inName: name) else { continue }
+                guard let checkValue = plan.checkValue(of: name) else { continue }
                 names[checkValue, default: []].append(name)
             }
         }
         return (names, warning)
-    }
-
-    private var unlistedFiles: [ShareFile] { shares.files.filter { $0.share != nil && !isListed($0) } }
-
-    private func isListed(_ file: ShareFile) -> Bool { schedule.entries.contains { $0.checkValue == file.checkValue } }
-
-    private func isOfAnotherCustodian(_ name: String) -> Bool {
-        guard let label = shares.files.first(where: { $0.name == name })?.share?.label else { return false }
-        return label.custodian != shares.custodian
     }
 
     private func epochs(of checkValues: [String]) -> [UInt32] {

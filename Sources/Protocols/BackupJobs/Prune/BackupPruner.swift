@@ -1,11 +1,8 @@
 import Administration
 import Backup
-import Bytes
 package import ClientAPI
-import FoundationEssentials
 import ObjectStorage
 import ProgramSupport
-import SwiftProtobuf
 
 /// Removes the backups that are past their retention, and then the chunks that no manifest names.
 ///
@@ -16,17 +13,17 @@ package struct BackupPruner {
         let dryRun: Bool
         let retention: String
         /// The newest whole backup.
-        let newest: String
+        package let newest: String
         /// What is known of the shares of the newest backup.
         var shares = ""
-        var removed: [String] = []
-        var kept = 0
-        var chunksRemoved = 0
-        var bytesRemoved = 0
+        package var removed: [String] = []
+        package var kept = 0
+        package var chunksRemoved = 0
+        package var bytesRemoved = 0
         /// Manifests and chunks that the bucket protects.
-        var locked = 0
+        package var locked = 0
         /// Chunks that were left because a backup has begun and not finished.
-        var chunksDeferred = 0
+        package var chunksDeferred = 0
 
         package var text: String {
             let lines = [
@@ -46,7 +43,8 @@ package struct BackupPruner {
         }
     }
 
-    private let client: FailoverClient
+    /// Asks the placement's nodes. A prune asks again before it removes chunks, because a backup may have begun.
+    private let askNodes: () async throws -> Claviger_V1_BackupRetention
     private let archive: BackupArchive
     private let shareCheck: ShareCheck
     private let isDryRun: Bool
@@ -55,9 +53,12 @@ package struct BackupPruner {
     /// The manifests that are removed, or whose chunks are spared.
     private var settled = Set<String>()
 
-    package init(_ client: FailoverClient, _ archive: BackupArchive, shares: ShareCheck, isDryRun: Bool) {
+    package init(
+        _ archive: BackupArchive, shares: ShareCheck, isDryRun: Bool,
+        askNodes: @escaping () async throws -> Claviger_V1_BackupRetention
+    ) {
         shareCheck = shares
-        self.client = client
+        self.askNodes = askNodes
         self.archive = archive
         self.isDryRun = isDryRun
     }
@@ -69,7 +70,7 @@ package struct BackupPruner {
         // The nodes are asked after the manifests were read, so they know the epoch keys of all of them.
         let terms = try await retention()
         let halfRemoved = try await halfRemoved(in: all, notices: notices)
-        let own = all.of(cluster: terms.clusterID).joining(where: terms.knows)
+        let own = terms.ownBackups(in: all)
         let isShared = own.backups.count < all.backups.count
         if isShared {
             let foreign = (all.backups.count - own.backups.count).counted("backup belongs", "backups belong")
@@ -80,9 +81,7 @@ package struct BackupPruner {
         let anchor = try await newestWhole(in: own, knownTo: terms)
         // An older backup may be the last one that opens.
         let shares = try await shareCheck.run(for: archive.manifest(anchor.id).manifest)
-        // One clock that is ahead must not make backups old.
-        let now = min(terms.now, BackupArchive.now)
-        let expired = PrunePlan.expired(in: own, keeping: anchor, retention: max(0, terms.retentionMs), now: now)
+        let expired = terms.expired(in: own, keeping: anchor, localNow: BackupArchive.now)
         var outcome = Outcome(
             dryRun: isDryRun, retention: PeriodArgument(terms.retentionMs).description, newest: anchor.id)
         outcome.shares = shares.text
@@ -97,20 +96,18 @@ package struct BackupPruner {
         outcome.kept = own.backups.count - Set(outcome.removed).subtracting(halfRemoved).count
         try await removeChunks(&outcome)
         guard !isDryRun else { return outcome }
-        let isSpent = { [outcome] (notice: PruneNotice) in
-            notice.names.isEmpty || (notice.isAbandoned && outcome.locked == 0)
+        for notice in notices where notice.isSpent(at: BackupArchive.now, areFilesLocked: outcome.locked > 0) {
+            try await notice.end(in: archive)
         }
-        for notice in notices where isSpent(notice) { try await notice.end(in: archive) }
         return outcome
     }
 
     // MARK: - Deciding
 
     private func retention() async throws -> Claviger_V1_BackupRetention {
-        do throws(ClientError) {
-            return try await client.backupRetention(of: archive.placement)
-        } catch {
-            guard error.code == .unsupported else { throw error }
+        do {
+            return try await askNodes()
+        } catch let error as ClientError where error.code == .unsupported {
             throw CommandFailure(
                 "the nodes run an older release, which cannot report what may be pruned: upgrade them first (\(error))")
         }
@@ -262,12 +259,5 @@ package struct BackupPruner {
             if error.code != nil, error.isDenial { try? await notice.end(in: archive) }
             throw error
         }
-    }
-}
-
-extension Claviger_V1_BackupRetention {
-    /// Whether the placement has made the backup since its last restore.
-    fileprivate func knows(_ backup: BackupSummary) -> Bool {
-        backup.epochs.compactMap { Hexadecimal.decode($0.checkValue) }.contains { epochKeys.contains(Data($0)) }
     }
 }

@@ -9,7 +9,7 @@ import ProgramSupport
 ///
 /// So at least one of them sees the other. A notice that a killed prune has left also tells the next one which
 /// manifests are half removed, rather than damaged.
-struct PruneNotice: Sendable {
+package struct PruneNotice: Sendable {
     /// The most manifests or chunks in one notice.
     static let maximumNames = 256
     /// A prune starts no removal later than this after it began to write the notice.
@@ -26,7 +26,24 @@ struct PruneNotice: Sendable {
     /// Of manifests and chunks. Empty for a notice that has ended and could not be removed.
     let names: Set<String>
 
-    var isAbandoned: Bool { writtenAt < BackupArchive.now - Self.abandonedAfter }
+    package init(path: String, writtenAt: Int64, names: Set<String>) {
+        self.path = path
+        self.writtenAt = writtenAt
+        self.names = names
+    }
+
+    /// Whether a backup with these chunks has to wait for the notice to end.
+    package func threatens(_ chunks: Set<String>, at now: Int64) -> Bool {
+        !isAbandoned(at: now) && !names.isDisjoint(with: chunks)
+    }
+
+    /// Whether a prune that has finished may remove the notice. While files are locked, a half-removed manifest may be
+    /// among them, and only the notice tells it from a damaged one.
+    package func isSpent(at now: Int64, areFilesLocked: Bool) -> Bool {
+        names.isEmpty || (isAbandoned(at: now) && !areFilesLocked)
+    }
+
+    private func isAbandoned(at now: Int64) -> Bool { writtenAt < now - Self.abandonedAfter }
 
     static func write(_ names: some Collection<String>, in archive: BackupArchive) async throws -> PruneNotice {
         let now = BackupArchive.now
@@ -75,7 +92,7 @@ struct PruneWatch {
     /// Waits until the notices that exist now threaten none of the chunks. Returns the chunks that they named.
     mutating func wait() async throws -> [String] {
         var pending = try await PruneNotice.all(in: archive)
-            .filter { !$0.isAbandoned && !$0.names.isDisjoint(with: chunks) }
+            .filter { $0.threatens(chunks, at: BackupArchive.now) }
         let contested = chunks.filter { chunk in pending.contains { $0.names.contains(chunk) } }
         for notice in pending where seenAt[notice.path] == nil {
             seenAt[notice.path] = .now

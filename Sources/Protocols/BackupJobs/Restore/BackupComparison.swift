@@ -1,12 +1,13 @@
 import Administration
-import Backup
+package import Backup
 package import ObjectStorage
 
 /// How the newest backup of a placement stands to the survivor of a recovery.
 package struct BackupComparison: Encodable, Sendable {
-    enum Standing: String, Encodable { case ahead, behind, level, unknown }
+    /// Where the backup stands, seen from the survivor.
+    package enum Standing: String, Encodable, Sendable { case ahead, behind, level, unknown }
 
-    let standing: Standing
+    package let standing: Standing
     /// Nil where no backup was read.
     @Nullable var backup: String?
     /// For a person.
@@ -22,13 +23,13 @@ package struct BackupComparison: Encodable, Sendable {
             guard let manifest = try await Self.newest(of: placement, in: cluster, at: location) else {
                 throw location.lacks("backup of placement \(placement)")
             }
-            self.init(manifest, at: location, survivor, confirmed)
+            self.init(manifest, at: location, with: survivor, confirmed: confirmed)
             return
         }
         // Only an operator decides which servers get their credentials.
         for place in known.reversed().compactMap(ObjectLocation.init(directoryOfThisHost:)) {
             guard let manifest = try? await Self.newest(of: placement, in: cluster, at: place) else { continue }
-            self.init(manifest, at: place, survivor, confirmed)
+            self.init(manifest, at: place, with: survivor, confirmed: confirmed)
             return
         }
         self.init(
@@ -43,7 +44,8 @@ package struct BackupComparison: Encodable, Sendable {
         self.text = text
     }
 
-    private init(_ manifest: BackupManifest, at location: ObjectLocation, _ survivor: LogEnd, _ confirmed: Int64) {
+    /// Compares one backup with the survivor.
+    package init(_ manifest: BackupManifest, at location: ObjectLocation, with survivor: LogEnd, confirmed: Int64) {
         let saved = LogEnd(generation: manifest.generation ?? 0, term: manifest.term, index: manifest.index)
         let subject = "backup \(manifest.id) at \(location) ends with entry \(saved.index) of term \(saved.term)"
         guard saved > survivor else {

@@ -16,18 +16,39 @@ package enum Schedule {
     package static func run(
         every period: PeriodArgument, endsIfMisconfigured: Bool = false, _ work: () async throws -> Void
     ) async throws -> Never {
-        var hasSucceeded = false
+        var pace = Pace(period: .milliseconds(period.milliseconds), endsIfMisconfigured: endsIfMisconfigured)
         while true {
-            var next = ContinuousClock.now + .milliseconds(period.milliseconds)
-            do {
-                try await work()
+            let began = ContinuousClock.now
+            var failure: (any Error)?
+            do { try await work() } catch { failure = error }
+            let pause = try pace.pause(afterRunOf: .now - began, failure: failure)
+            if let failure { Console.complain("claviger: \(failure)") }
+            try await Task.sleep(for: pause)
+        }
+    }
+
+    /// Decides when the next run begins, and whether there is one.
+    package struct Pace {
+        private static let longestPauseAfterFailure = Duration.seconds(60)
+
+        private let period: Duration
+        private let endsIfMisconfigured: Bool
+        private var hasSucceeded = false
+
+        package init(period: Duration, endsIfMisconfigured: Bool) {
+            self.period = period
+            self.endsIfMisconfigured = endsIfMisconfigured
+        }
+
+        /// The time from the end of a run to the next one. Throws the failure if it ends the schedule.
+        package mutating func pause(afterRunOf length: Duration, failure: (any Error)?) throws -> Duration {
+            let rest = max(.zero, period - length)
+            guard let failure else {
                 hasSucceeded = true
-            } catch {
-                if endsIfMisconfigured, !hasSucceeded, LastingFailure.isLasting(error) { throw error }
-                Console.complain("claviger: \(error)")
-                next = min(next, .now + .seconds(60))
+                return rest
             }
-            try await Task.sleep(until: next)
+            if endsIfMisconfigured, !hasSucceeded, LastingFailure.isLasting(failure) { throw failure }
+            return min(rest, Self.longestPauseAfterFailure)
         }
     }
 }
