@@ -35,6 +35,7 @@ struct CollectorAnswerTests {
         "not ok", "<html>Sign in</html>", "\u{FEFF} <!doctype html>", "[]", #"{"code":0"#, #"{"code":4}"#,
         #"{"status":503}"#, #"{"status":"Failed"}"#, #"{"errors":true}"#, #"{"errors":["full"]}"#, #"{"errors":2}"#,
         #"{"error":"quota"}"#, #"{"error":{"type":"auth"}}"#, #"{"success":false}"#, #"{"ok":false,"code":0}"#,
+        #"{"status":"503"}"#, #"{"code":"4"}"#, #"{"success":"false"}"#, #"{"ok":0}"#,
     ])
     func aGoodStatusWithAnotherBodyIsNoReceipt(body: String) throws {
         let refused = try #require(refusal(of: answer(200, body)))

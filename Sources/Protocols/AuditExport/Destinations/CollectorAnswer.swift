@@ -45,14 +45,22 @@ package struct CollectorAnswer {
                 if let text = value(key, as: String.self) { return !text.isEmpty }
                 return (try? fields.nestedUnkeyedContainer(forKey: key))?.isAtEnd != true
             }
+            // Some collectors write numbers and flags as strings, or flags as numbers.
+            func number(_ key: Key) -> Int? {
+                value(key, as: Int.self) ?? value(key, as: String.self).flatMap { Int($0) }
+            }
+            func isDenied(_ key: Key) -> Bool {
+                value(key, as: Bool.self) == false || value(key, as: String.self)?.lowercased() == "false"
+                    || number(key) == 0
+            }
             code = value(.code, as: Int.self)
             acknowledgement = value(.ackId, as: UInt64.self) ?? value(.ackID, as: UInt64.self)
             acknowledged = value(.acks, as: [String: Bool].self)
-            let numbers = [Key.code, .status].compactMap { value($0, as: Int.self) }
+            let numbers = [Key.code, .status].compactMap(number)
             let hasFailureCode = numbers.contains { $0 != 0 && !(200..<300).contains($0) }
             let status = value(.status, as: String.self)?.lowercased() ?? ""
             let hasFailureStatus = status.hasPrefix("err") || status.hasPrefix("fail")
-            let deniesSuccess = [Key.success, .ok].contains { value($0, as: Bool.self) == false }
+            let deniesSuccess = [Key.success, .ok].contains(where: isDenied)
             reportsFailure = hasFailureCode || hasFailureStatus || deniesSuccess || isSet(.error) || isSet(.errors)
         }
     }
