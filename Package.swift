@@ -507,7 +507,7 @@ let package = Package(
                 "Signer", "KeyCrypto", "SealControl", "AuditFormats", "Backup", "Compliance", "KeyModel",
                 "ObjectStorage", "HTTPClient", "YAMLGuard", "KeyFormats", "ClientSigning", "StreamEncryption",
                 "FailoverProxy", "HTTPServer", "StrictJSON", "TimeFormats", "CPlatform", "VaultMigration", nio,
-                protobuf, logging, arguments, asn1, nioPosix, nioSSL, nioHTTP1, "TraceContext",
+                protobuf, logging, arguments, asn1, nioPosix, nioHTTP1, "TraceContext",
             ]),
         .executableTarget(
             name: "claviger-kms-plugin",
