@@ -62,8 +62,7 @@ class Sidecar:
             try:
                 return Answer("ok", send(body, metadata=metadata, timeout=PATIENCE_SECONDS))
             except grpc.RpcError as error:
-                code = dict(error.trailing_metadata()).get("claviger-code", str(error.code()))
-                return Answer(code, None, error.details())
+                return Answer.of_failure(error)
 
     def seal(self, key: str, plaintext: bytes = b"order", **fields: object) -> bytes:
         answer = self.call("Seal", {"key": key, "plaintext": plaintext, **fields})

@@ -1,5 +1,6 @@
 """Calls nodes with gRPC's own Python client, and reads what they recorded."""
 
+import dataclasses
 import io
 import json
 import sqlite3
@@ -9,7 +10,7 @@ from dataclasses import dataclass
 from functools import cache
 from pathlib import Path
 from types import SimpleNamespace
-from typing import Any
+from typing import Any, Self
 
 import pytest
 
@@ -57,6 +58,16 @@ class Answer:
     outcome: str
     reply: Any = None
     message: str = ""
+    trailers: dict[str, str] = dataclasses.field(default_factory=dict, compare=False)
+
+    @classmethod
+    def of_failure(cls, error: Any) -> Self:
+        trailers = dict(error.trailing_metadata())
+        return cls(trailers.get("claviger-code", str(error.code())), None, error.details(), trailers)
+
+    @property
+    def reason(self) -> str | None:
+        return self.trailers.get("claviger-reason")
 
 
 class Connection:
@@ -82,9 +93,13 @@ class Connection:
         try:
             return Answer("ok", send(body, metadata=metadata, timeout=PATIENCE_SECONDS))
         except grpc.RpcError as error:
-            return Answer(
-                dict(error.trailing_metadata()).get("claviger-code", str(error.code())), None, error.details()
-            )
+            return Answer.of_failure(error)
+
+    def call_unknown_method(self) -> Answer:
+        try:
+            return Answer("ok", self._channel.unary_unary("/claviger.v1.KeyService/Absent")(b"", PATIENCE_SECONDS))
+        except grpc.RpcError as error:
+            return Answer.of_failure(error)
 
 
 def issue_identity(federation: Federation, principal: str) -> Path:

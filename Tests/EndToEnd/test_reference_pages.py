@@ -171,6 +171,16 @@ def test_the_errors_page_has_exactly_the_codes_that_only_clients_produce():
     assert set(documented_codes("Codes from the client")) == set(client_codes) - set(node_codes())
 
 
+def test_the_errors_page_has_exactly_the_reasons_of_nodes_with_their_pinned_codes():
+    sent = re.findall(r': "([\w.]+)"$', block("var nameForCallers"), re.MULTILINE)
+    pins = (ROOT / "Tests/Units/NodeEndpointsTests/PinnedReasons.swift").read_text(encoding="utf-8")
+
+    documented = column(rows(section(page("error-codes.md"), "Reasons"), "reason"), "code")
+
+    assert sorted(documented) == sorted(sent)
+    assert documented == dict(re.findall(r'Line\(\s*"([\w.]+)", \.(\w+),', pins))
+
+
 def test_the_errors_page_advises_a_retry_exactly_where_the_client_asks_another_node():
     verdicts = switch_results(block("enum AttemptVerdict", "switch code"))
     codes = documented_codes("Codes from nodes") | documented_codes("Codes from the client")

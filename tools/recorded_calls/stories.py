@@ -129,8 +129,9 @@ def with_approval(recorder: Recorder, call: Call, prefix: str = "") -> Call:
 
 
 def _requests(call: Call) -> list[bytes]:
-    """Only its message tells which request a refused call has opened."""
-    found = re.search(r"\b[0-9a-f]{64}\b", call.message) if call.outcome == "approvalRequired" else None
+    """Returns the request that a refused call has opened. Releases before 0.4 name it only in the message."""
+    text = call.trailers.get("claviger-approval", call.message)
+    found = re.search(r"\b[0-9a-f]{64}\b", text) if call.outcome == "approvalRequired" else None
     return [bytes.fromhex(found[0])] if found else []
 
 

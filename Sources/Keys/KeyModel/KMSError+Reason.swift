@@ -1,6 +1,6 @@
 extension KMSError {
-    /// Why a call was refused, as precisely as any protocol needs it. Reasons are neither stored nor sent, so they may
-    /// change with any release.
+    /// Why a call was refused, as precisely as any protocol needs it. Reasons are not stored. gRPC callers get the
+    /// names in `ReasonNames.swift`, which never change.
     ///
     /// The type is indirect so that it adds only one word to the result of every call.
     package indirect enum Reason: Hashable, Sendable {
@@ -29,6 +29,8 @@ extension KMSError {
         case notDestroyed
         /// A holder has not reported whether the key is in use.
         case usageUnknown
+        /// A subscription cannot be removed, because a Kubernetes cluster needs its copy.
+        case copyNeededByCluster
 
         // MARK: The request
 
@@ -41,6 +43,8 @@ extension KMSError {
         case notFound(Missing)
         /// The name belongs to a key that is destroyed, or that has another specification.
         case differentKeyExists
+        /// The KMIP binding exists with other terms, and the call has not asked to replace it.
+        case differentBindingExists
         /// The mount accepts no writes, because its removal has begun.
         case mountClosed
         /// The subject of a revocation is a certificate authority.
@@ -63,6 +67,9 @@ extension KMSError {
 
         /// This node may not serve the placement. The holders have these API endpoints.
         case servedAt(endpoints: [String])
+        /// This node holds the placement, but its region may not see plaintext. The holders that may have these API
+        /// endpoints.
+        case plaintextServedAt(endpoints: [String])
         /// The placement has left this node. The holders have these API endpoints.
         case movedTo(endpoints: [String])
         case nodeFenced(node: String, canReturn: Bool)
@@ -84,6 +91,8 @@ extension KMSError {
         case groupRefused
         /// The placement has not confirmed that a replica can be removed.
         case replicaStillNeeded
+        /// The text is no valid topology for this node's release.
+        case topologyUnreadable
         case topologyRefused
         case topologyIncomplete
         case removalNotAllowed
@@ -177,18 +186,18 @@ extension KMSError.Reason {
             .restoreUnfinished, .restoreIncomplete, .restoreOptionsDropped, .replacementDropsRedo, .survivorExists,
             .backupRevokesQuorum, .directoryWithoutQuorum, .recoveryNotNeeded, .recoveryTooEarly,
             .recoverySourceNotFenced, .laterHistoryExists, .incarnationReused, .placementForgotten, .adoptionRefused,
-            .directoryHalted, .nodeReturning,
+            .directoryHalted, .nodeReturning, .copyNeededByCluster,
             .fencingIncomplete,
             .mountClosed:
             .invalidKeyState
-        case .wrongPurpose, .subjectIsAuthority: .invalidRequest
+        case .wrongPurpose, .subjectIsAuthority, .topologyUnreadable: .invalidRequest
         case .otherKeyExpected, .keyOfCiphertextUnknown: .ciphertextRejected
         case .notFound: .keyNotFound
-        case .differentKeyExists: .alreadyExists
+        case .differentKeyExists, .differentBindingExists: .alreadyExists
         case .accessDenied, .operatorsOnly, .backupRevokesCaller: .permissionDenied
         case .approvalPending, .recoveryApprovalPending: .approvalRequired
         case .rateLimited: .quotaExceeded
-        case .servedAt: .sovereigntyViolation
+        case .servedAt, .plaintextServedAt: .sovereigntyViolation
         case .movedTo, .nodeFenced: .stale
         case .restoreRunning: .generationConflict
         case .epochKeyLost, .nonVoterLacksEpochKey: .sealed

@@ -159,6 +159,8 @@ extension ClientError {
             case .internalError: .internal
             case .cancelled: .cancelled
             }
-        return GRPCStatus(status, message, metadata: [ErrorMetadata.code: code.rawValue])
+        var metadata = [ErrorMetadata.code: code.rawValue]
+        metadata[ErrorMetadata.reason] = reason
+        return GRPCStatus(status, message, metadata: metadata)
     }
 }

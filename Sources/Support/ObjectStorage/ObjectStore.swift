@@ -61,8 +61,10 @@ package struct ObjectStoreError: Error, Hashable, Sendable, CustomStringConverti
     package let description: String
     /// S3's code, such as `AccessDenied`, if a server gave one.
     package let code: String?
+    /// The HTTP status, if a server has answered with this error.
+    package let status: UInt?
 
-    package init(_ place: String, _ problem: String, code: String? = nil) {
+    package init(_ place: String, _ problem: String, code: String? = nil, status: UInt? = nil) {
         // Servers and file names have a say in this text, and terminals obey control characters.
         let unsafe: [Unicode.GeneralCategory] = [.control, .format, .lineSeparator, .paragraphSeparator]
         let scalars = "\(place): \(problem)".unicodeScalars.map {
@@ -70,5 +72,6 @@ package struct ObjectStoreError: Error, Hashable, Sendable, CustomStringConverti
         }
         description = String(String.UnicodeScalarView(scalars))
         self.code = code
+        self.status = status
     }
 }

@@ -124,7 +124,7 @@ extension CryptoCommands {
                         ciphertext: ciphertext, context: use.pairs(), key: key.name,
                         allowCompromised: use.allowCompromised
                     ).plaintext
-                } catch let error as ClientError where name == nil && error.message.hasPrefix("no such placement") {
+                } catch let error as ClientError where name == nil && error.reason == ReasonName.unknownPlacement {
                     throw ClientError(
                         error.code, error.message + ". For a partner's ciphertext, name the copy of its key")
                 } catch let error as ClientError where error.code == .ciphertextRejected {

@@ -111,8 +111,7 @@ struct KMIPCommand: ParsableCommand {
         private func send(_ request: Claviger_V1_BindKmipCallerRequest) async throws -> Claviger_V1_KmipBinding {
             do {
                 return try await binding.federation.use(needing: feature) { try await $0.bindKMIPCaller(request) }
-            } catch let error as ClientError where error.code == .alreadyExists && error.message.hasSuffix("replace it")
-            {
+            } catch let error as ClientError where error.reason == ReasonName.differentBindingExists {
                 throw ClientError(error.code, error.message + " with --replace")
             }
         }

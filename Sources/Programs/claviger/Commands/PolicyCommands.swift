@@ -213,10 +213,7 @@ struct PolicyPut: ParsableArguments {
         }
         let laterActions = Action.allCases.filter { $0.featureLevel >= FeatureLevel.resources }
         let laterWords = [ActionGroup.secrets.rawValue] + laterActions.map(\.rawValue)
-        let refused = laterWords.first { (word: String) -> Bool in
-            refusal.message.contains("'\(word)'") || refusal.message.contains("].\(word): unknown key")
-        }
-        guard refusal.code == .invalidRequest, let word = refused else { throw refusal }
+        guard let word = refusal.wordRefusedInPolicy(among: laterWords) else { throw refusal }
         do throws(ClientError) {
             _ = try await client.checkPolicy(placement: placement, name: name, document: document)
         } catch {

@@ -107,8 +107,8 @@ private struct TopologyFile {
         do throws(ClientError) {
             plan = try await client.applyTopology(text, dryRun: true, repeats: true, abandoning: abandoning)
         } catch {
-            // A node calls the text "topology" where it cannot read it. This program could, so the node is older.
-            guard error.code == .invalidRequest, error.message.hasPrefix("topology:") else { throw error }
+            // This program could read the text, so a node that cannot is older.
+            guard error.reason == ReasonName.topologyUnreadable else { throw error }
             throw CommandFailure(
                 "\(error)\n\(path) is valid, but the node runs an older release that cannot read it: upgrade all "
                     + "nodes, then run `claviger federation upgrade`")

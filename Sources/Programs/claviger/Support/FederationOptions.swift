@@ -53,17 +53,21 @@ struct FederationOptions: ParsableArguments {
         do {
             return try await client().use(body)
         } catch let error as ClientError {
-            advise(onFailedHandshake: error.message)
+            advise(onFailedHandshakes: error.unreached.map(\.cause))
             throw error
         }
     }
 
     /// Adds what only the command knows: the caller's name, and whether it has a partner's file.
-    private func advise(onFailedHandshake message: String) {
-        if trust != nil, message.contains("it refuses the certificate") {
+    private func advise(onFailedHandshakes causes: [ConnectionFailure.Cause]) {
+        let isCallerRefused = causes.contains { if case .ownCertificateRefused = $0 { true } else { false } }
+        let isNodeForeign = causes.contains {
+            if case .authorityUnknown(let file) = $0 { !file.isEmpty } else { false }
+        }
+        if trust != nil, isCallerRefused {
             guard let own = try? identity().summary().identity else { return }
             Console.complain("claviger: the caller's certificate is for \(own)")
-        } else if trust == nil, message.contains("its certificate was not issued by an authority in") {
+        } else if trust == nil, isNodeForeign {
             Console.complain(
                 "claviger: to call a partner, specify its file with --trust, and keep its authority out of ca.pem")
         }

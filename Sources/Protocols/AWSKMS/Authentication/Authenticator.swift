@@ -56,7 +56,8 @@ final class Authenticator: Sendable {
         } catch {
             switch error.reason {
             case .notFound: throw Self.unknownRegion
-            case .servedAt(let endpoints) where !head.isProxied:
+            case .servedAt(let endpoints) where !head.isProxied,
+                .plaintextServedAt(let endpoints) where !head.isProxied:
                 let serving = regions(serving: name, among: endpoints)
                 throw AWSError(
                     .unrecognizedClient, "This node does not serve placement \(name). It is served in: \(serving).")

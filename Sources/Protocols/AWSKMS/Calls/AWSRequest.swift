@@ -91,8 +91,10 @@ final class AWSRequest: IncomingCall {
 
     /// The placement's rule can exclude this node while a call runs. A proxy must then go on to the next holder.
     private func isForNextHolder(_ cause: KMSError) -> Bool {
-        guard case .servedAt = cause.reason, let head = exchange.request.findings as? SignedHead else { return false }
-        return head.isProxied
+        switch cause.reason {
+        case .servedAt, .plaintextServedAt: (exchange.request.findings as? SignedHead)?.isProxied == true
+        default: false
+        }
     }
 
     // MARK: IncomingCall

@@ -233,6 +233,12 @@ final class CallRace {
     private var leftOver: ClientError {
         let asked = candidates.isEmpty ? core.knownLinks : candidates
         let unreached = asked.compactMap(\.failure)
+        var error = outcome(asked: asked, unreached: unreached)
+        if error.unreached.isEmpty { error.unreached = unreached }
+        return error
+    }
+
+    private func outcome(asked: [NodeLink], unreached: [ConnectionFailure]) -> ClientError {
         let refusal = refusal(beside: unreached)
         if request.isWrite, mayHaveHappened || running.contains(where: wasSent) {
             let cause = refusal.map { $0.code == .outcomeUnknown ? "" : "; the last answer was \($0)" } ?? ""

@@ -79,7 +79,8 @@ final class ClientCore {
         guard let refreshError, refreshError.failures.isEmpty else {
             return refreshError ?? ClientError(.unreachable, "no node returned a description of the federation")
         }
-        return ClientError(.unreachable, "no node returned a description of the federation: \(refreshError)")
+        return ClientError(
+            unreachable: "no node returned a description of the federation: \(refreshError)", after: refreshError)
     }
 
     private func found(_ route: CallRoute) -> Result<[NodeLink], ClientError> {
@@ -92,13 +93,12 @@ final class ClientCore {
             ? map.candidates(for: route, preferring: configuration.preferredRegions) : configuration.endpoints
         guard let endpoints = candidates else {
             refreshSoon()
-            let unknown = map.unknownPlacement(in: route)
             if case .commonHolders(let first, let second) = route.base {
-                let cause = unknown.map { ": \($0)" } ?? ""
+                let cause = map.unknownPlacement(in: route).map { ": \($0)" } ?? ""
                 return .failure(
                     ClientError(.sovereigntyViolation, "no node holds both \(first) and \(second)\(cause)"))
             }
-            return .failure(ClientError(.invalidRequest, unknown ?? "no such placement"))
+            return .failure(map.refusal(ofUnknownPlacementIn: route))
         }
         guard !endpoints.isEmpty else {
             refreshSoon()
@@ -152,7 +152,8 @@ final class ClientCore {
             guard self.map.needsConfirmation(route) else { return body(self.found(route)) }
             if let failure, !failure.failures.isEmpty { return body(.failure(failure)) }
             let cause = failure.map { ": \($0)" } ?? ""
-            body(.failure(ClientError(.unreachable, "no holder said which regions may see the plaintext\(cause)")))
+            let message = "no holder said which regions may see the plaintext\(cause)"
+            body(.failure(ClientError(unreachable: message, after: failure)))
         }
         guard !isAsking else { return }
         describe(at: route.base) { [weak self] failure in

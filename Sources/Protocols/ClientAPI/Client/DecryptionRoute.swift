@@ -29,9 +29,8 @@ struct DecryptionRoute {
     /// Whether the error of a call to the named placement leaves the decision to the placement in the header.
     func isMisdirection(_ error: ClientError, knowsHeaderPlacement: Bool) -> Bool {
         switch error.code {
-        // A node without copies has looked for the header's placement. Only this released sentence tells that from a
-        // missing key.
-        case .keyNotFound: error.message.hasPrefix("there is no placement \(inHeader)")
+        // A node without copies has looked for the header's placement.
+        case .keyNotFound: error.reason == ReasonName.placementNotFound
         case .invalidRequest, .sovereigntyViolation: knowsHeaderPlacement
         default: false
         }

@@ -93,7 +93,9 @@ extension Claviger_V1_ItemStatus {
     }
 
     var grpcStatus: GRPCStatus {
-        GRPCStatus(GRPCCode(rawValue: Int(code)) ?? .unknown, message, metadata: [ErrorMetadata.code: reason])
+        var metadata = [ErrorMetadata.code: reason]
+        if !detailedReason.isEmpty { metadata[ErrorMetadata.reason] = detailedReason }
+        return GRPCStatus(GRPCCode(rawValue: Int(code)) ?? .unknown, message, metadata: metadata)
     }
 
     /// Whether a later attempt, or another node, may serve the item.

@@ -113,8 +113,7 @@ extension FailoverClient {
 
     /// Names the cause where a node of 0.2 takes a tenant or a placement for a malformed key.
     static func explained(_ error: ClientError, ofScope scope: String) -> ClientError {
-        // Such a node sends no other sign than this sentence, which is frozen.
-        let isKeyDemanded = error.code == .invalidRequest && error.message.hasPrefix("a key name has three parts")
+        let isKeyDemanded = error.reason == ReasonName.malformedKeyName
         guard isKeyDemanded, scope.split(separator: "/").count < 3 else { return error }
         return ClientError(.unsupported, "the node runs an older release, which accepts only a key here: upgrade it")
     }

@@ -12,12 +12,8 @@ enum PlaintextCalls {
         return Set(ciphers + CryptoMethod.allCases.map(\.path) + secrets.map(\.path) + others)
     }()
 
-    /// Whether the node refuses only because of its own region. Just this released sentence tells that from a violation
-    /// that every holder would see.
-    static func isRefusal(_ status: GRPCStatus) -> Bool {
-        status.metadata[ErrorMetadata.code] == ClientError.Code.sovereigntyViolation.rawValue
-            && status.message.hasPrefix("plaintext of placement ")
-    }
+    /// Whether the node refuses only because of its own region. Every holder would see any other violation too.
+    static func isRefusal(_ status: GRPCStatus) -> Bool { ClientError(status).reason == ReasonName.plaintextServedAt }
 
     /// Such a refusal, if the reply is that of a batch in which every item has failed and one has failed so.
     static func refusal(inReply reply: ByteBuffer, to method: String) -> GRPCStatus? {

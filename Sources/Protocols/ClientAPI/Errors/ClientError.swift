@@ -35,15 +35,23 @@ public struct ClientError: Error, Sendable, CustomStringConvertible {
     }
 
     public var code: Code
-    /// One sentence for people. It may change between releases; `code` does not.
+    /// Which meaning of the code applies, such as `keyDisabled` or `notFound.version`. It is nil where the code says it
+    /// all, and mostly nil from a node before 0.4. Later releases add names: see docs/reference/error-codes.md.
+    public var reason: String?
+    /// One sentence for people. It may change between releases; `code` and `reason` do not.
     public var message: String
     /// Where the call is allowed, for a sovereignty refusal: `host:port` each.
     public var endpoints: [String]
-    /// Why nodes that were tried could not be reached.
+    /// The request that has to be approved before the call is repeated.
+    package var approval: AwaitedApproval?
+    /// Why nodes that were tried could not be reached, if that is all that went wrong.
     package var failures: [ConnectionFailure] = []
+    /// Why nodes that were tried could not be reached, whatever else went wrong.
+    package var unreached: [ConnectionFailure] = []
 
-    package init(_ code: Code, _ message: String, endpoints: [String] = []) {
+    package init(_ code: Code, _ message: String, reason: String? = nil, endpoints: [String] = []) {
         self.code = code
+        self.reason = reason
         self.message = message
         self.endpoints = endpoints
     }
@@ -52,6 +60,13 @@ public struct ClientError: Error, Sendable, CustomStringConvertible {
     package init(unreached failures: [ConnectionFailure]) {
         self.init(.unreachable, ConnectionFailure.summary(of: failures))
         self.failures = failures
+        unreached = failures
+    }
+
+    /// An error that says in its own words why no node was reached, and keeps the failed connections of its cause.
+    init(unreachable message: String, after cause: ClientError?) {
+        self.init(.unreachable, message)
+        unreached = cause?.unreached ?? []
     }
 
     /// One line, whatever a node has put into its message.
@@ -69,7 +84,10 @@ extension ClientError: Equatable {
 /// Names of the trailing metadata that carry an error's stable parts.
 package enum ErrorMetadata {
     package static let code = "claviger-code"
+    package static let reason = GRPCStatus.reasonTrailer
     package static let endpoints = "claviger-endpoints"
+    /// The text of an `AwaitedApproval`.
+    package static let approval = "claviger-approval"
     /// Milliseconds until a rate limit lets a call through again.
     package static let retryAfter = "claviger-retry-after-ms"
 }
@@ -79,7 +97,9 @@ extension ClientError {
     package init(_ status: GRPCStatus) {
         let endpoints = (status.metadata[ErrorMetadata.endpoints] ?? "").split(separator: ",").map(String.init)
         let code = status.metadata[ErrorMetadata.code].flatMap(Code.init(rawValue:)) ?? Self.code(for: status.code)
-        self.init(code, status.message, endpoints: endpoints)
+        self.init(code, status.message, reason: status.metadata[ErrorMetadata.reason], endpoints: endpoints)
+        approval = status.metadata[ErrorMetadata.approval].flatMap(AwaitedApproval.init(trailer:))
+        if reason == nil { readReleasedMessage() }
     }
 
     private static func code(for code: GRPCCode) -> Code {

@@ -134,12 +134,18 @@ struct FederationMap: Sendable {
         return "no such placement '\(shown)'; " + (known.isEmpty ? "there are none yet" : "the placements are \(known)")
     }
 
+    /// The error of a call whose route has an unknown placement.
+    func refusal(ofUnknownPlacementIn route: CallRoute) -> ClientError {
+        let message = unknownPlacement(in: route) ?? "no such placement"
+        return ClientError(.invalidRequest, message, reason: ReasonName.unknownPlacement)
+    }
+
     /// Why a machine under these jurisdictions must not make the call; nil if it may. A doubt is a refusal.
     func objection(to route: CallRoute, from jurisdictions: [String]) -> ClientError? {
         guard !jurisdictions.isEmpty else { return nil }
         for name in route.placements {
             guard let allowed = placements[name]?.jurisdictions else {
-                return ClientError(.invalidRequest, unknownPlacement(in: route) ?? "no such placement")
+                return refusal(ofUnknownPlacementIn: route)
             }
             guard !Jurisdictions.all(jurisdictions, in: allowed) else { continue }
             return ClientError(

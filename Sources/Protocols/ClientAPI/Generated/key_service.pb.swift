@@ -248,6 +248,9 @@ package nonisolated struct Claviger_V1_ItemStatus: Sendable {
   /// The error's stable name, as in claviger-code.
   package var reason: String = String()
 
+  /// Which meaning of that name applies, as in claviger-reason. Empty if there is no more to say.
+  package var detailedReason: String = String()
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -1543,7 +1546,7 @@ nonisolated extension Claviger_V1_CacheBounds: SwiftProtobuf.Message, SwiftProto
 
 nonisolated extension Claviger_V1_ItemStatus: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".ItemStatus"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}code\0\u{1}message\0\u{1}reason\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}code\0\u{1}message\0\u{1}reason\0\u{3}detailed_reason\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1554,6 +1557,7 @@ nonisolated extension Claviger_V1_ItemStatus: SwiftProtobuf.Message, SwiftProtob
       case 1: try { try decoder.decodeSingularUInt32Field(value: &self.code) }()
       case 2: try { try decoder.decodeSingularStringField(value: &self.message) }()
       case 3: try { try decoder.decodeSingularStringField(value: &self.reason) }()
+      case 4: try { try decoder.decodeSingularStringField(value: &self.detailedReason) }()
       default: break
       }
     }
@@ -1569,6 +1573,9 @@ nonisolated extension Claviger_V1_ItemStatus: SwiftProtobuf.Message, SwiftProtob
     if !self.reason.isEmpty {
       try visitor.visitSingularStringField(value: self.reason, fieldNumber: 3)
     }
+    if !self.detailedReason.isEmpty {
+      try visitor.visitSingularStringField(value: self.detailedReason, fieldNumber: 4)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1576,6 +1583,7 @@ nonisolated extension Claviger_V1_ItemStatus: SwiftProtobuf.Message, SwiftProtob
     if lhs.code != rhs.code {return false}
     if lhs.message != rhs.message {return false}
     if lhs.reason != rhs.reason {return false}
+    if lhs.detailedReason != rhs.detailedReason {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -17,11 +17,13 @@ struct Route: Sendable {
     struct Refusal: Encodable {
         let code: String
         let message: String
+        let approval: AwaitedApproval?
 
         init(_ error: any Error) {
             let known = (error as? ClientError)?.explainingAbsence(of: "this function")
             code = known?.code.rawValue ?? "failed"
             message = known?.message ?? "\(error)"
+            approval = known?.approval
         }
     }
 

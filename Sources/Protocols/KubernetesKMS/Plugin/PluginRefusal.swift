@@ -7,6 +7,8 @@ package struct PluginRefusal: Error, Hashable, Sendable {
 
     package var kind: Kind
     package var message: String
+    /// The name of the reason, if this passes on the refusal of a node that has given one.
+    package var reason: String?
 
     package init(_ kind: Kind, _ message: String) {
         self.kind = kind
@@ -24,5 +26,6 @@ package struct PluginRefusal: Error, Hashable, Sendable {
             case .deadline: .deadlineExceeded
             }
         self.init(kind, error.message)
+        reason = error.reason
     }
 }

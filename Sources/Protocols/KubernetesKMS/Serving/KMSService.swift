@@ -177,5 +177,6 @@ extension GRPCStatus {
             case .denied: .permissionDenied
             }
         self.init(code, refusal.message)
+        metadata[GRPCStatus.reasonTrailer] = refusal.reason
     }
 }

@@ -5,6 +5,7 @@ extension UpstreamError {
     init(_ error: ClientError) {
         let text = error.failures.isEmpty ? error.description : error.message
         self.init(Self.kind(of: error.code), text + Self.advice(for: error.code))
+        reason = error.reason
     }
 
     /// The same for an encryption with a pinned version: the state that does not allow it is first of all the

@@ -53,6 +53,8 @@ package struct UpstreamError: Error, Hashable, Sendable {
 
     package var kind: Kind
     package var message: String
+    /// The name of the reason, if a node has given one.
+    package var reason: String?
 
     package init(_ kind: Kind, _ message: String) {
         self.kind = kind

@@ -1,17 +1,26 @@
+import Bytes
 import ClientAPI
 package import KeyModel
 import Serving
+import Sovereignty
 package import UnaryGRPC
 
 extension KMSError {
-    /// The status that a gRPC caller sees: code, safe message, the stable name of the error, and where the call is
-    /// allowed.
+    /// The status that a gRPC caller sees: code, safe message, the stable names of the error and of its reason, and
+    /// what the caller needs to go on.
     package var grpcStatus: GRPCStatus {
         var metadata = [ErrorMetadata.code: code.rawValue]
+        metadata[ErrorMetadata.reason] = reason?.nameForCallers
         switch reason {
-        case .servedAt(let endpoints), .movedTo(let endpoints):
+        case .servedAt(let endpoints), .plaintextServedAt(let endpoints), .movedTo(let endpoints):
             if !endpoints.isEmpty { metadata[ErrorMetadata.endpoints] = endpoints.joined(separator: ",") }
         case .rateLimited(_, let milliseconds): metadata[ErrorMetadata.retryAfter] = "\(milliseconds)"
+        case .approvalPending(let requests):
+            // One request always fits into the trailers. The message names all of them.
+            let first = requests.first.map {
+                AwaitedApproval(placement: $0.placement.rawValue, request: Hexadecimal.encode($0.id))
+            }
+            metadata[ErrorMetadata.approval] = first?.trailer
         default: break
         }
         return GRPCStatus(code.grpcCode, nativeMessage, metadata: metadata)

@@ -26,6 +26,7 @@ extension ProtobufWriter {
                 $0.unsigned(1, UInt64(error.code.grpcCode.rawValue))
                 $0.text(2, error.nativeMessage)
                 $0.text(3, error.code.rawValue)
+                $0.text(4, error.reason?.nameForCallers ?? "")
             }
         }
     }

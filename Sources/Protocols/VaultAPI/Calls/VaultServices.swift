@@ -50,7 +50,7 @@ final class VaultServices: Sendable {
         } catch {
             switch error.reason {
             case .notFound: throw .denied("there is no placement \(name)")
-            case .servedAt where !isProxied:
+            case .servedAt where !isProxied, .plaintextServedAt where !isProxied:
                 throw .denied("this node does not serve placement \(name); call one of its holders")
             default: throw .unavailable("this node cannot serve placement \(name) now; try another holder")
             }

@@ -113,7 +113,8 @@ package struct BindingService: Sendable {
             }
             guard replaces else {
                 throw KMSError(
-                    .alreadyExists, "the KMIP binding \(name) exists for \(Self.terms(of: present)): ask to replace it")
+                    reason: .differentBindingExists,
+                    "the KMIP binding \(name) exists for \(Self.terms(of: present)): ask to replace it")
             }
             if owner == nil { try transaction.delete(CallerRow.self, tenant: nil, name: present.subject) }
         }

@@ -23,7 +23,7 @@ extension FederationService {
             do {
                 topology = try FederationTopology.parse(text, source: "topology")
             } catch {
-                throw KMSError(.invalidRequest, "\(error)")
+                throw KMSError(reason: .topologyUnreadable, "\(error)")
             }
             try await self.confirmDirectory(isNeeded: repeats && !isRehearsal)
             if !isRehearsal { await self.beginWithCommonLevel(in: context) }

@@ -89,11 +89,11 @@ package struct SubscriptionService: Sendable {
                 if let copy { core.materials.forget(copy.id) }
                 return written.token
             } catch {
-                // With its reason, this refusal would advise an override, and a removal has none.
+                // With its own reason, this refusal would advise an override, and a removal has none.
                 guard case .refused(let refusal)? = error.reason, refusal.reason == .versionNeededByCluster else {
                     throw error
                 }
-                throw KMSError(error.code, error.message)
+                throw KMSError(reason: .copyNeededByCluster, error.message)
             }
         }
     }

@@ -122,9 +122,9 @@ extension NodeCore {
 
     private func requirePlaintextRegion(under rule: Placement) throws(KMSError) {
         guard rule.permitsPlaintext(region: region) || !locks.enforces(.admission) else {
-            // Clients know this refusal by the beginning of its sentence, and go on to another holder.
+            // Clients of 0.3 know this refusal by the beginning of its sentence, and go on to another holder.
             throw KMSError(
-                reason: .servedAt(endpoints: endpoints(servingPlaintextUnder: rule)),
+                reason: .plaintextServedAt(endpoints: endpoints(servingPlaintextUnder: rule)),
                 "plaintext of placement \(rule.name) is not served in region \(region.name)")
         }
     }

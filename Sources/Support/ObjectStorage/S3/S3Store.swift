@@ -169,7 +169,7 @@ struct S3Store: ObjectStore {
         }
         if status == 403 { problem += " (credentials: \(credentials.source))" }
         let isPassing = status >= 500 && status != 501 || status == 429 || code == "RequestTimeout"
-        return (ObjectStoreError(place(name), problem, code: code), isPassing)
+        return (ObjectStoreError(place(name), problem, code: code, status: status), isPassing)
     }
 
     private func judge(_ error: any Error, _ name: String, limit: Int) -> (ObjectStoreError, isPassing: Bool) {

@@ -162,7 +162,9 @@ final class ServerConnection: ChannelInboundHandler {
         call.knownIncarnation = head.knownIncarnation
         call.expiry = min(call.deadline ?? .distantFuture, now + configuration.requestTimeout)
         guard call.service != nil else {
-            return refuse(call, GRPCStatus(.unimplemented, "unknown method"), isEnded: stream.isRequestEnded)
+            let reason = [GRPCStatus.reasonTrailer: GRPCStatus.unknownMethodReason]
+            let status = GRPCStatus(.unimplemented, "unknown method", metadata: reason)
+            return refuse(call, status, isEnded: stream.isRequestEnded)
         }
         if stream.isRequestEnded { complete(call) } else { armExpiry(call.expiry) }
     }

@@ -23,6 +23,10 @@ package struct GRPCStatus: Error, Sendable, CustomStringConvertible {
     /// The trailer by which a server says that `wasProcessed` is false. gRPC has no status for that, and a reset with
     /// REFUSED_STREAM could not name the reason.
     static let unprocessedTrailer = (name: "claviger-processed", value: "no")
+    /// The trailer that tells programs which meaning of a status applies.
+    package static let reasonTrailer = "claviger-reason"
+    /// The reason for a method that the server does not have. A compressed request gets the same status code.
+    package static let unknownMethodReason = "unknownMethod"
 
     package static let maximumMetadataEntries = 8
     package static let maximumMetadataBytes = 4096

@@ -15,6 +15,8 @@ final class FakeNode: UnaryService {
 
     let methods = FakeNode.keyMethods + FederationMethod.all
     let mood = Mutex(Mood.good)
+    /// Whether it refuses plaintext with a reason and in words of its own. The releases send only their sentence.
+    let sendsReasons = Mutex(false)
     let description = Mutex(Claviger_V1_DescribeFederationResponse())
     /// Key calls that arrived.
     let keyCalls = Atomic<Int>(0)
@@ -89,14 +91,17 @@ final class FakeNode: UnaryService {
     }
 
     private func refusePlaintext(_ call: UnaryCall) {
-        let text = "plaintext of placement eu is not served in region \(region)"
+        let reason: String? = sendsReasons.withLock { $0 } ? "plaintextServedAt" : nil
+        let text = reason == nil ? "plaintext of placement eu is not served in region \(region)" : "not here"
         guard call.method == KeyMethod.encryptBatch else {
-            let metadata = [ErrorMetadata.code: "sovereigntyViolation"]
+            var metadata = [ErrorMetadata.code: "sovereigntyViolation"]
+            metadata[ErrorMetadata.reason] = reason
             return call.fail(GRPCStatus(.permissionDenied, text, metadata: metadata))
         }
         var item = Claviger_V1_EncryptBatchResponse.Item()
         item.status.code = UInt32(GRPCCode.permissionDenied.rawValue)
         item.status.reason = "sovereigntyViolation"
+        item.status.detailedReason = reason ?? ""
         item.status.message = text
         answer(call, Claviger_V1_EncryptBatchResponse.with { $0.items = [item] })
     }

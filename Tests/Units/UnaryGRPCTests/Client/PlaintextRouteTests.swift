@@ -103,8 +103,11 @@ import Testing
         #expect(federation.keyCalls == [0, 2, 1, 0])
     }
 
-    @Test(arguments: [false, true])
-    func `holders that state no rule are left out after their first refusal`(isBatch: Bool) async throws {
+    @Test(arguments: [false, true], [false, true])
+    func `holders that state no rule are left out after their first refusal`(isBatch: Bool, hasReason: Bool)
+        async throws
+    {
+        for node in federation.nodes { node.sendsReasons.withLock { $0 = hasReason } }
         federation.set(0, .withoutPlaintext)
         federation.set(1, .withoutPlaintext)
         let client = try await client()

@@ -2,15 +2,20 @@
 
 const TOKEN = "token";
 
+/** @typedef {{placement: string, request: string}} AwaitedApproval */
+/** @typedef {{code: string, message: string, approval?: AwaitedApproval}} Refusal */
+
 /** `code` is one of the federation's error codes, or `failed`, `loggedOut` or `consoleAway`. */
 export class CallError extends Error {
   /**
    * @param {string} code
    * @param {string} message
+   * @param {AwaitedApproval} [approval] the request that has to be approved first
    */
-  constructor(code, message) {
+  constructor(code, message, approval) {
     super(message);
     this.code = code;
+    this.approval = approval;
   }
 }
 
@@ -74,9 +79,9 @@ export async function call(route, fields = {}, signal = undefined) {
     throw new CallError("loggedOut", "this tab's login has ended");
   }
   if (!response.ok) throw new CallError("failed", text.trim());
-  /** @type {{result: Result, error?: {code: string, message: string}, notices: string[]}} */
+  /** @type {{result: Result, error?: Refusal, notices: string[]}} */
   const answer = JSON.parse(text);
   for (const notice of answer.notices) reportNotice(notice);
-  if (answer.error) throw new CallError(answer.error.code, answer.error.message);
+  if (answer.error) throw new CallError(answer.error.code, answer.error.message, answer.error.approval);
   return answer.result;
 }

@@ -162,9 +162,9 @@ export function errorState(error, retry) {
   if (!(error instanceof CallError)) reportError(error);
   const [tone, title] = (error instanceof CallError && REFUSALS[error.code]) || ["bad", "This did not work"];
   const message = h("span", { class: "lines" }, withCommands(messageOf(error)));
-  const [, placement, request] = /claviger approval approve (\S+) ([0-9a-f]+)/.exec(messageOf(error)) ?? [];
-  const approvals = `/approvals?${new URLSearchParams({ placement, request })}`;
-  const link = request && h("a", { href: approvals }, "Open the request");
+  const approval = error instanceof CallError && error.approval;
+  const query = approval && new URLSearchParams({ placement: approval.placement, request: approval.request });
+  const link = query && h("a", { href: `/approvals?${query}` }, "Open the request");
   const isFinal = tone === "lock" || (error instanceof CallError && error.code === "invalidRequest");
   const again = retry && !isFinal && button("Try again", retry);
   return h("div", { class: "error", role: "alert" }, notice(tone, title, message, link, again));
