@@ -20,6 +20,12 @@ struct Exception: Sendable {
         Exception(
             rule: .fileSize, path: "Sources/Keys/KeyModel/Refusals/Refusal+Reason.swift", text: "enum Reason",
             reason: "the file has only the cases of one enum, which Swift cannot split"),
+        Exception(
+            rule: .messages, path: "Sources/Protocols/KubernetesStorage/Live/EtcdConnection.swift",
+            text: "status.message.contains(", reason: "etcd tells these errors apart only in words"),
+        Exception(
+            rule: .messages, path: "Sources/Protocols/KubernetesRewrite/Rewriting/ResourceRewriter.swift",
+            text: "cannot patch resource", reason: "the API server tells a missing right from a webhook only in words"),
     ]
 
     private static let unheard = "when standard error takes nothing, nobody is left who could be told"

@@ -27,6 +27,21 @@ struct RuleTests {
         #expect(ErrorRules.reasons(SourceFile(path: "Sources/Services/A/B.swift", text: text)).map(\.line) == [1, 3])
     }
 
+    @Test("A search for words in a message is found, except in the file for the releases") func messages() {
+        let text = """
+            error.message.hasPrefix("no such")
+            status?.message?.lowercased().contains("gone")
+            error.description.firstRange(of: "403")
+            error.message == "unknown method"
+            error.message == "" || error.message.contains(secret) || name.hasPrefix("rsa") // message.contains("a")
+            """
+        let find = { (name: String) in
+            ErrorRules.messages(SourceFile(path: "Sources/Protocols/A/\(name).swift", text: text)).map(\.line)
+        }
+        #expect(find("B") == [1, 2, 3, 4])
+        #expect(find("ReleasedMessages").isEmpty)
+    }
+
     @Test("A multi-line string keeps its line breaks and loses its text") func multiline() {
         #expect(CodeText.blanked("a\n\"\"\"\n x! \"q\" \n\"\"\"\nb").split(separator: "\n").count == 5)
         #expect(!CodeText.blanked("a\n\"\"\"\n x! \"q\" \n\"\"\"\nb").contains("x"))

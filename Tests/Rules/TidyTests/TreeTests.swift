@@ -48,6 +48,8 @@ struct TreeTests {
         judge(Repository.sources.flatMap(ErrorRules.reasons))
     }
 
+    @Test("looks for no words in a message") func messages() { judge(Repository.sources.flatMap(ErrorRules.messages)) }
+
     @Test("looks whether what it writes was written") func output() {
         judge(Repository.sources.flatMap(OutputRule.check))
     }

@@ -1,6 +1,8 @@
 import Administration
 package import Backup
+import Files
 import FoundationEssentials
+import Glibc
 package import ObjectStorage
 import ProgramSupport
 
@@ -225,7 +227,7 @@ package struct BackupArchive: Sendable {
 extension ObjectStoreError {
     /// Whether the caller lacks the right to do this.
     package var isDenial: Bool {
-        code == "AccessDenied" || description.contains("answers 403") || description.contains("Permission denied")
+        code == "AccessDenied" || status == 403 || description.contains(SystemError.phrase(for: EACCES))
     }
 
     /// Whether Object Lock, a legal hold or a bucket's retention policy protects the object. Amazon S3 says that with

@@ -22,5 +22,17 @@ enum ErrorRules {
         }.map { file.finding(.reasons, at: $0, "make this error with KMSError(reason:)") }
     }
 
+    /// A message may be reworded, so no program may look for words in one. One file does so for the releases.
+    static func messages(_ file: SourceFile) -> [Finding] {
+        guard file.path.hasPrefix("Sources/"), !file.path.hasSuffix("/ReleasedMessages.swift") else { return [] }
+        let text = /(?:[mM]essage|description)\??(?:\.lowercased\(\))?/
+        let search = #/\.(?:hasPrefix|hasSuffix|contains|firstRange|ranges|starts)\((?:\w+: )?"| [=!]= " /#
+        return file.code.indices.filter { index in
+            let line = file.code[index]
+            guard line.has("essage") || line.has("escription") else { return false }
+            return line.ranges(of: text).contains { line[$0.upperBound...].prefixMatch(of: search) != nil }
+        }.map { file.finding(.messages, at: $0, "decide by the error's code or reason, and not by its words") }
+    }
+
     private static func isService(_ file: SourceFile) -> Bool { file.path.hasPrefix("Sources/Services/") }
 }
