@@ -171,7 +171,10 @@ let package = Package(
         .target(name: "Cluster", dependencies: ["CPlatform", "Bytes", "Raft", "Wire", "Storage", "Peering"]),
         .target(
             name: "KeyReplication",
-            dependencies: ["Bytes", "Sovereignty", "Raft", "KeyModel", "Storage", "Cluster", protobuf, crypto],
+            dependencies: [
+                "Addressing", "Bytes", "Sovereignty", "Raft", "KeyModel", "Peering", "Storage", "Cluster", protobuf,
+                crypto,
+            ],
             exclude: ["Protos"]),
 
         // 6: services, simulation
@@ -270,7 +273,7 @@ let package = Package(
             dependencies: [
                 "Sovereignty", "CCrashDisk", "Raft", "KeyModel", "Wire", "KeyCrypto", "Audit", "Storage", "Peering",
                 "Cluster",
-                "KeyReplication", "Bytes", "DataKeyCaching",
+                "KeyReplication", "Bytes", "DataKeyCaching", "Addressing",
             ]),
 
         // 7: protocols
@@ -601,7 +604,8 @@ let package = Package(
         .testTarget(
             name: "PeeringTests",
             dependencies: [
-                "Raft", "Telemetry", "Wire", "Peering", "TestSupport", nio, nioPosix, nioSSL, nioTLS, logging,
+                "Addressing", "Raft", "Telemetry", "Wire", "Peering", "TestSupport", nio, nioPosix, nioSSL, nioTLS,
+                logging,
             ]),
         .testTarget(
             name: "TransportTests",
@@ -624,7 +628,7 @@ let package = Package(
             name: "KeyReplicationTests",
             dependencies: [
                 "Sovereignty", "Bytes", "Raft", "KeyModel", "Storage", "Cluster", "KeyReplication", "InMemoryTables",
-                "Identity",
+                "Identity", "Addressing", "Peering",
             ]),
         .testTarget(
             name: "KeyOperationsTests",

@@ -79,6 +79,8 @@ package class EnginePeerNetwork: PeerNetwork, @unchecked Sendable {
 
     package func isConnected(to peer: ReplicaID) -> Bool { engine.outboxes.isOpen(for: peer) }
 
+    package func isDialed(by peer: ReplicaID) -> Bool { engine.outboxes.isDialed(by: peer) }
+
     package func reconsiderPeers() {
         let engine = self.engine
         guard !engine.outboxes.isShut else { return }

@@ -57,6 +57,8 @@ package protocol PeerNetwork: AnyObject, Sendable {
     /// blocks; drops what exceeds the peer's bounded queue (consensus repeats it).
     func send(_ frames: [PeerFrame], to peer: ReplicaID)
     func isConnected(to peer: ReplicaID) -> Bool
+    /// Whether the peer has opened the connection over which it sends. It cannot while it has a wrong address.
+    func isDialed(by peer: ReplicaID) -> Bool
     /// Asks the delegate about every connected peer again, and disconnects those that it refuses now.
     func reconsiderPeers()
     /// Calls a service of a peer on the bulk connection, apart from consensus traffic.

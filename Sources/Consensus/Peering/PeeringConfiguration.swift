@@ -76,4 +76,9 @@ package struct PeerAddress: Hashable, Sendable {
         self.host = host
         self.port = port
     }
+
+    /// The address that is dialed first.
+    package var place: HostPort { HostPort(host: host, port: port) }
+    /// All addresses, in the order in which they are dialed.
+    package var places: [HostPort] { [place] + alternatives }
 }

@@ -61,6 +61,7 @@ final class TestNetwork: PeerNetwork {
 
     func send(_ frames: [PeerFrame], to peer: ReplicaID) { deliver(frames, peer) }
     func isConnected(to peer: ReplicaID) -> Bool { true }
+    func isDialed(by peer: ReplicaID) -> Bool { true }
     func call(_ service: PeerService, on peer: ReplicaID, body: [UInt8], timeout: Duration) async throws(PeeringError)
         -> [UInt8]
     {

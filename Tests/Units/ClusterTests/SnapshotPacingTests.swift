@@ -22,6 +22,7 @@ private final class SlowReceiver: PeerNetwork {
 
     func send(_ frames: [PeerFrame], to peer: ReplicaID) {}
     func isConnected(to peer: ReplicaID) -> Bool { true }
+    func isDialed(by peer: ReplicaID) -> Bool { true }
     func reconsiderPeers() {}
     func serve(_ service: PeerService, _ handler: @escaping @Sendable (PeerIdentity, [UInt8]) async throws -> [UInt8]) {
     }

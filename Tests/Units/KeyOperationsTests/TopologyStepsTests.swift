@@ -1,8 +1,6 @@
-import Addressing
 import FederationOperations
 import Foundation
 import KeyModel
-import Peering
 import Raft
 import Testing
 import Topology
@@ -317,20 +315,6 @@ struct TopologyStepsTests {
             from: seen(directory(fourthIn: "c"), unreachable: silent), removing: "n3", successor: nil,
             for: .init(principal: "", repeats: true, abandoned: [name]))
         #expect(steps.obstacles.isEmpty == (name == "n3" && !silent.isEmpty))
-    }
-
-    @Test("File and peers add addresses and unknown nodes, but change no node of the directory and bring none back")
-    func addressBook() throws {
-        var state = try directory()
-        state.nodes[2].isRemoved = true
-        let peer = { (number: UInt16) in
-            PeerAddress(name: "n\(number)", region: "x", number: number, host: "other", port: 9)
-        }
-        let peers = AddressBook.merge(state, with: [1, 3, 5].map(peer), configured: [1, 3, 4].map(peer))
-        #expect(peers.map(\.number) == [1, 2, 4, 5])
-        #expect(
-            peers[0].region == "a" && peers[0].port == 1001
-                && peers[0].alternatives == [HostPort(host: "other", port: 9)])
     }
 
     @Test("The policy of a new placement is looked at before anything is changed")

@@ -1,3 +1,4 @@
+import Addressing
 import Peering
 import Raft
 import Synchronization
@@ -36,6 +37,48 @@ struct PeerCallTests {
             for try await isSame in group { #expect(isSame) }
         }
         #expect(b.network.statistics.callsServed == 30)
+        await federation.stop(a, b)
+    }
+
+    @Test(
+        "A node sees that a peer has not dialed it, and calls it where it found it", arguments: TransportKind.allCases)
+    func foundElsewhere(_ kind: TransportKind) async throws {
+        let federation = try TestFederation(kind)
+        let (a, b, other) = (try federation.node(1), try federation.node(2), try federation.node(3))
+        for node in [a, b, other] { try await node.start() }
+        serve(b)
+        // Another node listens at the address that each has for the other one.
+        var (movedA, movedB) = (a.address, b.address)
+        movedA.port = other.address.port
+        movedB.port = other.address.port
+        movedB.alternatives = [b.address.place]
+        try b.network.update(peers: [movedA])
+        try a.network.update(peers: [movedB])
+        try await eventually("one has found the other") { b.network.isDialed(by: a.replica) }
+        #expect(a.network.isConnected(to: b.replica) && !a.network.isDialed(by: b.replica))
+
+        movedB.alternatives.append(a.address.place)
+        try a.network.update(peers: [movedB])
+        #expect(try await a.network.call(Self.echo, on: b.replica, body: [1], timeout: .seconds(30)) == [1])
+
+        movedA.alternatives = [a.address.place]
+        try b.network.update(peers: [movedA])
+        try await eventually("the other dials back") { a.network.isDialed(by: b.replica) }
+        await federation.stop(a, b, other)
+    }
+
+    @Test("Calls go on to the next address while the first one fails", arguments: TransportKind.allCases)
+    func wrongFirstAddress(_ kind: TransportKind) async throws {
+        let federation = try TestFederation(kind)
+        let (a, b) = try await federation.pair()
+        serve(b)
+        var moved = b.address
+        moved.port = a.address.port
+        moved.alternatives = [b.address.place]
+        try a.network.update(peers: [moved])
+        try await eventually("a call is answered") {
+            (try? await a.network.call(Self.echo, on: b.replica, body: [1], timeout: .seconds(30))) == [1]
+        }
         await federation.stop(a, b)
     }
 

@@ -12,6 +12,8 @@ final class Outboxes: Sendable {
         var bytes = 0
         /// Whether the event loop already knows that there is something to send.
         var isAnnounced = false
+        /// Whether the session has the connection that the peer dials.
+        var hasInbound = false
 
         /// Returns how many frames found no room.
         mutating func put(_ new: [PeerFrame], limit: Int) -> Int {
@@ -114,6 +116,13 @@ final class Outboxes: Sendable {
 
     func isOpen(for peer: ReplicaID) -> Bool {
         state.withLock { $0.boxes[peer.node]?.replica == peer }
+    }
+
+    /// The peer's own connection is open. It stays so until the session ends.
+    func noteInbound(from number: UInt16) { state.withLock { $0.boxes[number]?.hasInbound = true } }
+
+    func isDialed(by peer: ReplicaID) -> Bool {
+        state.withLock { $0.boxes[peer.node].map { $0.replica == peer && $0.hasInbound } ?? false }
     }
 
     /// The network is about to stop: nothing is accepted, nothing may be scheduled any more.

@@ -56,9 +56,9 @@ extension PeerEngine {
             logger.notice("Peer connected", metadata: ["peer.id": "\(identity.name)", "region": "\(identity.region)"])
             delegate?.peerDidConnect(identity, hello: hello)
         }
-        if connection.dialed != nil {
-            drain(link)
-        } else if link.outbound == nil, link.dialing == nil {
+        guard connection.dialed == nil else { return drain(link) }
+        outboxes.noteInbound(from: link.address.number)
+        if link.outbound == nil, link.dialing == nil {
             // The peer is back: no reason to wait for the backoff.
             link.redial?.cancel()
             link.redial = nil
@@ -69,7 +69,11 @@ extension PeerEngine {
     func ended(_ connection: PeerConnection, wasOpen: Bool, because reason: PeerDisconnect, end: PipeEnd?) {
         connections[ObjectIdentifier(connection)] = nil
         guard let link = link(of: connection) else { return }
-        if connection === link.bulk { return bulkEnded(link, because: reason) }
+        if connection === link.bulk {
+            // While the consensus connection is open, no other dial would show that this address is wrong.
+            if !wasOpen, link.outbound != nil { link.tryNextAddress() }
+            return bulkEnded(link, because: reason)
+        }
         if connection === link.outbound || connection === link.inbound {
             let stable = connection.openedAt.map { NIODeadline.now() - $0 > .seconds(1) } ?? false
             if stable { link.backoff.reset() }

@@ -111,7 +111,7 @@ final class PeerEngine: @unchecked Sendable {
 
     /// A peer moved: what is open stays, the next dial goes to the new address.
     private func readdress(_ link: PeerLink, to address: PeerAddress) {
-        link.address = address
+        link.move(to: address)
         link.hasAnswered = false
         link.backoff.reset()
         guard link.outbound == nil, isRunning else { return }

@@ -3,7 +3,7 @@ import NIOCore
 
 /// Everything about one peer of the address book. Used on the network's event loop only.
 final class PeerLink {
-    var address: PeerAddress { didSet { choice = 0 } }
+    private(set) var address: PeerAddress
     /// Which of its addresses is dialed: zero for the first, then the alternatives.
     private var choice = 0
     /// A connection that this node dials, up to its opening.
@@ -48,6 +48,19 @@ final class PeerLink {
         target.host = alternative.host
         target.port = alternative.port
         return target
+    }
+
+    /// Takes other addresses. News is tried first, but a further alternative draws no call away from one that works.
+    func move(to new: PeerAddress) {
+        let known = address.places
+        let present = known[choice]
+        address = new
+        guard new.place == known[0] else {
+            choice = 0
+            return
+        }
+        let added = outbound == nil ? new.places.firstIndex { !known.contains($0) } : nil
+        choice = added ?? new.places.firstIndex(of: present) ?? 0
     }
 
     func tryNextAddress() {

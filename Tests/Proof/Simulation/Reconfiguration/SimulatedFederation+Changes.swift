@@ -3,14 +3,6 @@ import KeyModel
 import KeyReplication
 import Raft
 
-/// The address of one node that another one has not learned yet.
-struct UnknownAddress {
-    let owner: Int
-    let stranger: Int
-    /// Whether the owner no longer listens where the other one looks for it.
-    let isOfMovedHost: Bool
-}
-
 /// Operators who change their minds about the topology, also before the last change is complete.
 extension SimulatedFederation {
     /// What the trouble lasts longer: a change takes a dozen commits, and some are to follow each other.
@@ -143,30 +135,10 @@ extension SimulatedFederation {
         let host = "\(node.name)-\(now / 1_000_000)"
         target.endpoints[node.number - 1] = EndpointPair(peer: "\(host):1", api: "\(host):2")
         record(.management, node, "should be at \(host)")
-        // The others learn of the new host by the directory, which needs a majority without this node for that.
-        let hasDeadMember = target.dead.contains { target.directory.node(UInt16($0))?.isRemoved == false }
-        guard random.draw(below: 2) == 0, !hasDeadMember else { return }
-        let unknown = unknownAddresses(without: node)
-        guard unknown.isEmpty else { return noteDelayOfMove(by: unknown) }
+        guard random.draw(below: 2) == 0 else { return }
+        noteMove(of: node)
         node.file = target.endpoints
         crash(node, isSeen: true, restartAfter: 300_000_000)
-    }
-
-    /// The present addresses of the other nodes that one of them has not applied. The leader's directory does not show
-    /// that: a node that missed the last move would reach nobody after the next one. A node that is to leave counts,
-    /// because it may still have a vote.
-    func unknownAddresses(without absent: SimulatedNode) -> [UnknownAddress] {
-        let others = nodes.filter { $0 !== absent }
-        return others.flatMap { node -> [UnknownAddress] in
-            let state = node.directory.state
-            return others.compactMap { peer in
-                let known = state.node(UInt16(peer.number))?.endpoints
-                let present = target.endpoints[peer.number - 1]
-                guard known != present else { return nil }
-                let hasMoved = known != nil && peer.file[peer.number - 1] == present
-                return UnknownAddress(owner: peer.number, stranger: node.number, isOfMovedHost: hasMoved)
-            }
-        }
     }
 
     func isRegistered(_ number: Int) -> Bool {

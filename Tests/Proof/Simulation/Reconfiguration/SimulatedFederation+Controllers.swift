@@ -56,27 +56,6 @@ extension SimulatedFederation {
         if node.listening.last != own { node.listening.append(own) }
     }
 
-    /// A node sends only to peers of which it knows where they listen: by its file, its directory, or the directory of
-    /// a peer that it reaches by those two.
-    private func dial() {
-        let listed = nodes.map { node in
-            let state = node.directory.state
-            return nodes.map { peer in
-                let entry = state.node(UInt16(peer.number))
-                return peer.listening.contains { $0 == entry?.endpoints || $0 == entry?.override?.assigned }
-            }
-        }
-        for (a, node) in nodes.enumerated() {
-            let known = nodes.indices.filter {
-                listed[a][$0] || nodes[$0].listening.contains(node.file[nodes[$0].number - 1])
-            }
-            for (b, peer) in nodes.enumerated() where a != b {
-                let isFound = known.contains { $0 == b || nodes[$0].condition == .running && listed[$0][b] }
-                network.setUnknown(node.number, peer.number, !isFound)
-            }
-        }
-    }
-
     // MARK: Placements
 
     private func control(_ row: DirectoryGroup, at node: SimulatedNode, _ state: DirectoryState) {

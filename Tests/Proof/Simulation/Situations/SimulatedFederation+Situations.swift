@@ -99,12 +99,40 @@ extension SimulatedFederation {
 
     // MARK: Topology
 
-    func noteDelayOfMove(by unknown: [UnknownAddress]) {
-        guard unknown.contains(where: \.isOfMovedHost) else { return }
+    /// Called before a machine moves.
+    func noteMove(of node: SimulatedNode) {
+        let missed = missedMoves(without: node)
         let voters = checker.groups[SimulationPlan.directory]?.membership.value.allVoters ?? []
         let leaving = voters.map(SimulatedNode.number).filter(target.leaving.contains)
-        let isOfLeaving = unknown.allSatisfy { leaving.contains($0.owner) || leaving.contains($0.stranger) }
-        events.note(isOfLeaving ? .moveAwaitedLeavingNode : .moveAwaitedAddresses)
+        if !missed.isEmpty { events.note(.movedAfterMissedMove) }
+        if missed.contains(where: { leaving.contains($0.mover) || leaving.contains($0.misser) }) {
+            events.note(.movedBesideLeavingVoter)
+        }
+    }
+
+    /// Called before a node loses its disk.
+    func noteLossOfDisk(at node: SimulatedNode) {
+        if !missedMoves(without: node).isEmpty { events.note(.diskLostAfterMissedMove) }
+    }
+
+    /// The other nodes whose directory has a peer on a host that the peer has left.
+    private func missedMoves(without absent: SimulatedNode) -> [(mover: Int, misser: Int)] {
+        let others = nodes.filter { $0 !== absent }
+        return others.flatMap { node -> [(mover: Int, misser: Int)] in
+            let state = node.directory.state
+            let movers = others.filter { peer in
+                let present = target.endpoints[peer.number - 1]
+                guard peer !== node, let known = state.node(UInt16(peer.number))?.endpoints else { return false }
+                return known != present && peer.file[peer.number - 1] == present
+            }
+            return movers.map { (mover: $0.number, misser: node.number) }
+        }
+    }
+
+    /// Called when a node tells a peer where it is. One that has its quorum does that only for the peer's sake.
+    func noteCall(of node: SimulatedNode, to peer: SimulatedNode) {
+        let findsNobody = nodes.allSatisfy { $0 === peer || network.isUnknown(peer.number, $0.number) }
+        if findsNobody, node.addresses?.isConfirmed == true { events.note(.lostNodeToldByQuorum) }
     }
 
     /// Whether the node matters to the goals of clouds only by a vote that it is giving up to become a non-voter.

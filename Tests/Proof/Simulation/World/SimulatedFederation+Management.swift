@@ -260,17 +260,11 @@ extension SimulatedFederation {
     // MARK: Lost disks
 
     /// Whether a node may lose its disk now: each of its groups has two other voters and no change of members under
-    /// way, the other nodes know each other's addresses, and no other disk is missing.
+    /// way, and no other disk is missing.
     func mayLoseDisk(_ node: SimulatedNode) -> Bool {
         guard manager.wiped == nil, !node.isTurnedAway, phase != .setup else { return false }
         guard nodes.allSatisfy({ !$0.mustBeWiped || $0 === node }) else { return false }
-        if plan.isReconfigured, !node.mustBeWiped {
-            // A node that has missed a move may have only this one to learn the new address from.
-            guard pendingChange == nil else { return false }
-            let unknown = unknownAddresses(without: node)
-            if unknown.contains(where: \.isOfMovedHost) { events.note(.lossAwaitedAddresses) }
-            guard unknown.isEmpty else { return false }
-        }
+        guard !plan.isReconfigured || node.mustBeWiped || pendingChange == nil else { return false }
         guard nodes.contains(where: { $0 === node }) else { return false }
         return manager.work.filter { !$0.desired.isEmpty }.allSatisfy { work in
             guard let known = checker.groups[work.group] else { return false }
@@ -301,6 +295,7 @@ extension SimulatedFederation {
     /// The machine comes back with an empty disk, under its old id at first.
     func wipe(_ node: SimulatedNode) {
         record(.fault, node, "DISK LOST")
+        noteLossOfDisk(at: node)
         crash(node, .lost, isSeen: true, restartAfter: 400_000_000)
         // One that refused its disk is down already, and nobody has started it again.
         schedule(at: now + 400_000_000) { self.restart(node) }

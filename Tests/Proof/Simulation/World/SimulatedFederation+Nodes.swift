@@ -26,6 +26,7 @@ extension SimulatedFederation {
         node.replicas = []
         node.holders = []
         node.listening = [node.file[node.number - 1]]
+        if plan.faults.contains(.addressChanges) { node.addresses = addresses(inFileOf: node) }
         node.busyUntil = [:]
         node.directory = DirectoryView()
         _ = node.answers.drain()

@@ -31,10 +31,12 @@ struct SimulatedNetwork {
         cloggedUntil = Array(repeating: 0, count: size)
     }
 
-    func isCut(_ from: Int, _ to: Int) -> Bool {
-        let way = from * size + to
-        return cuts[way] > 0 || unknown[way] || severed[way]
-    }
+    func isCut(_ from: Int, _ to: Int) -> Bool { isBroken(from, to) || isUnknown(from, to) }
+
+    /// Whether no packet gets through, whatever the sender knows.
+    func isBroken(_ from: Int, _ to: Int) -> Bool { cuts[from * size + to] > 0 || severed[from * size + to] }
+
+    func isUnknown(_ from: Int, _ to: Int) -> Bool { unknown[from * size + to] }
 
     mutating func setSevered(_ one: Int, _ other: Int, _ isSevered: Bool) {
         severed[one * size + other] = isSevered

@@ -152,6 +152,10 @@ final class SimulatedNode {
     var file: [EndpointPair] = []
     /// What its process listens at; it registers the last.
     var listening: [EndpointPair] = []
+    /// Where its process looks for the others; nil in runs without changes of addresses.
+    var addresses: KnownAddresses?
+    /// The true time at which it next calls its peers about addresses.
+    var nextAddressRound: UInt64 = 0
     /// By group: until when its controller waits for an answer.
     var busyUntil: [GroupID: UInt64] = [:]
 

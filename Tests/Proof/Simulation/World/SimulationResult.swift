@@ -172,7 +172,8 @@ package enum RareEvent: Int, Hashable, Sendable, CaseIterable {
     case quarantinedByLateAnswer, acknowledgedEntryReplaced, lastVoterLostPowerAfterChange, haltedBeforeVoteRequest
     case rowsAskedOfDeadStore, digestAskedOfDeadStore, onlyReplicaAwaitedNewDisk
     case emptyDiskLetIn, emptyDiskTurnedAwayByMeeting, twoFormerHoldersLackedEpoch
-    case moveAwaitedAddresses, moveAwaitedLeavingNode, lossAwaitedAddresses, cloudKeptForDemotedVoter
+    case movedAfterMissedMove, movedBesideLeavingVoter, diskLostAfterMissedMove, lostNodeToldByQuorum
+    case cloudKeptForDemotedVoter
     case refusedLoadKeptRetention, sparedSecretRemovedByRival, abandonedWrapNotRepeated, retryAwaitedTenantKey
     case laterHolderNamed, receiptAwaitedLaterHolder, stopAwaitedBacklog, renewalAwaitedBacklog
     case keptReplicaShowedLead, diskOfForgottenMoveDestroyed, forbiddenPartnerRowLost
