@@ -138,6 +138,31 @@ def test_a_restore_of_the_owner_interrupts_its_publications_and_other_material_h
     assert "versions differ from the owner's" in refusal(site.bank, f"encrypt {site.copy('forked')}", stdin=SECRET)
 
 
+def test_a_restore_of_the_subscriber_gives_a_receipt_the_date_of_its_second_wipe(own_partners):
+    shop, bank = own_partners.shop, own_partners.bank
+    prepare_backups(bank, "dr")
+    site = PublicationSite(own_partners)
+    site.share("gone")
+    back_up(bank, "dr")
+    site.owner(f"key schedule-destroy {site.key('gone')} --even-if-used")
+    site.approved(f"key destroy {site.key('gone')} --even-if-used")
+
+    def declared() -> str:
+        return shop.json("key", "receipt", site.key("gone"))["partners"][0]["goneFromStoresSince"] or ""
+
+    first = wait_for("the bank has declared its wipe", declared)
+    lose(bank, *BANK_NODES)
+    bank.claviger("local", "up", "--topology", "topology.yaml", "--timeout", str(PATIENCE_SECONDS))
+    bank.claviger(*release(bank, BANK_NODES[0], "dr"), "--yes")
+
+    # The line stays open for as long as the bank's own receipt waits for its lost disks.
+    wait_for("the receipt is open again", lambda: not declared())
+    for node in BANK_NODES:
+        site.subscriber(f"placement attest-wipe dr {node} --incarnation 65535")
+    assert wait_for("the bank has declared its second wipe", declared) > first
+    assert declared() == bank.json("key", "receipt", site.copy("gone"))["goneFromStoresSince"]
+
+
 def test_a_redo_keeps_a_removed_copy_away_and_the_removal_of_a_partner_names_what_is_left(own_partners):
     shop, bank = own_partners.shop, own_partners.bank
     prepare_backups(bank, "dr")

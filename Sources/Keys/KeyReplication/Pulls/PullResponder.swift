@@ -31,8 +31,12 @@ package struct PullResponder: Sendable {
         var delivery = PublicationCommand.RecordDelivery(
             key: key.id, partner: partner, servePlaintextAt: request.servePlaintextAt, report: report)
         let status = key.status(for: delivery, site: site, rule: rule)
-        guard status != .unknown else { return }
-        if status == .published, grants { key.grant(&delivery, now: now) }
+        guard status != .unknown, let publication = key.publication(to: partner) else { return }
+        if let reopening = report.reopening(key, under: publication) {
+            delivery.report = reopening
+        } else if status == .published, grants {
+            key.grant(&delivery, now: now)
+        }
         self.delivery = delivery
 
         var after = key

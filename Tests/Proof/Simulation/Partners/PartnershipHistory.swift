@@ -45,8 +45,12 @@ struct PartnershipHistory {
     var unawaited: Set<VersionIdentity> = []
     var destroyedByOwner: Set<VersionIdentity> = []
     var revoked: Set<KeyID> = []
-    /// The subscriber's history in which it first said that a version is gone from its stores, since its delivery.
-    var declaredGoneIn: [VersionIdentity: Int] = [:]
+    /// By the serial of a subscription: the subscriber's first history that has pulled with it.
+    var subscribedIn: [KeyName: [UInt64: Int]] = [:]
+    /// The subscriber's history that the owner's rows have last shown for a key, in the owner's present history.
+    var heardOf: [KeyID: Int] = [:]
+    /// By the date since which a version is said to be gone from its stores: the subscriber's last history to say so.
+    var declaredIn: [VersionIdentity: [Int64: Int]] = [:]
     /// The owner's history in which its rows last showed an operator's word for the wipe of a version.
     var attestedIn: [VersionIdentity: Int] = [:]
     /// The latest entries of these kinds in the owner's log.

@@ -70,7 +70,6 @@ extension SimulatedPartnership {
         note(.versionDelivered)
         history.departed.insert(version)
         history.forgotten.remove(version)
-        history.declaredGoneIn[version] = nil
         let row = owner.view?.key(version.key)?.key.version(version.number)
         // A node that halts or dies in the turn in which it applies an entry shows no rows with that entry.
         let isInUnshownEntry = { [self] in
@@ -94,6 +93,7 @@ extension SimulatedPartnership {
         let keys = sharedKeys(in: view)
         if history.ownerHistory != owner.history {
             history.ownerHistory = owner.history
+            history.heardOf = [:]
             let covered = keys.filter { $0.publication(to: subscriber.name)?.state == .interrupted }.map(\.id)
             history.forgotten = history.departed.filter { !covered.contains($0.key) }
             if !covered.isEmpty { note(.publicationInterrupted) }

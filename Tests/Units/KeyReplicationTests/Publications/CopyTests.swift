@@ -177,7 +177,7 @@ struct CopyTests {
         #expect(try pair.state == .wiped && pair.copy.isDestroyed && !pair.subscriber.view.hasDeadlines)
         #expect(pair.subscriber.tenantKeys.map(\.isOutgoing) == [true])
         try pair.subscribe()
-        try pair.pull()
+        try pair.pull(times: 2)
         #expect(try pair.obstacle() == nil && pair.copy.versions[0].returned != nil)
     }
 
@@ -232,7 +232,7 @@ struct CopyTests {
         #expect(pair.subscription == nil)
         let name = try KeyName(parsing: "eu/acme/another")
         try pair.subscribe(as: name)
-        try pair.pull(of: name)
+        try pair.pull(of: name, times: 2)
         #expect(try pair.subscriber.view.key(named: name)?.key == pair.copy && pair.obstacle() == nil)
         pair.subscriber.expectViewOfRows()
     }

@@ -116,7 +116,9 @@ struct PartnerReceiptTests {
         try pair.subscriber.accept([removal])
         try pair.subscriber.completeTurnover()
         try pair.subscribe()
+        _ = try pair.send(pair.ticket())
         let late = try pair.send(pair.ticket())
+        #expect(late.response.versions.count == 2)
         try pair.destroy(version: 1)
         try pair.pull(times: 2)
         #expect(try pair.apply(late) == .pullOvertaken)
@@ -141,6 +143,90 @@ struct PartnerReceiptTests {
         try pair.subscriber.take(.close(RestoreFixture.origin(""), Restoration.Opening()))
         try pair.pull()
         #expect(try !pair.key.versions[0].deliveries[0].isWiped && pair.key.publications[0].lease != nil)
+    }
+
+    /// Destroys version 1 or the whole key on both sides. Returns the subscriber's backup from before.
+    private func wipeAfterBackup(wholeKey: Bool = false) throws -> [BackupItem] {
+        try pair.rotateWithPartner()
+        let backup = try pair.subscriber.backup()
+        try pair.destroy(version: wholeKey ? nil : 1)
+        try pair.owner.completeTurnover()
+        try pair.pull()
+        try pair.subscriber.completeTurnover()
+        try pair.pull()
+        #expect(try pair.receipt().goneFromStores == pair.subscriber.time)
+        return backup
+    }
+
+    @Test(arguments: [false, true])
+    func `the restore of a subscriber reopens a receipt until its next turnover`(wholeKey: Bool) throws {
+        let backup = try wipeAfterBackup(wholeKey: wholeKey)
+        pair.subscriber = try restored(backup, at: pair.subscriber.time + 1000)
+        for _ in 0..<3 {
+            try pair.pull()
+            #expect(try pair.receipt().goneFromStores == nil && pair.receipt().goneFromBackups == nil)
+        }
+        try pair.subscriber.completeTurnover()
+        try pair.pull()
+        #expect(try pair.receipt().goneFromStores == pair.subscriber.time)
+        #expect(try pair.state == (wholeKey ? .destroyed : .live) && !pair.key.publications[0].hasCopyDiverged)
+    }
+
+    @Test func `a backup from between a wipe and its turnover reopens the receipt too`() throws {
+        try pair.destroy()
+        try pair.pull()
+        let backup = try pair.subscriber.backup()
+        try pair.subscriber.completeTurnover()
+        try pair.pull()
+        pair.subscriber = try restored(backup, at: pair.subscriber.time + 1000)
+        try pair.pull(times: 2)
+        #expect(try pair.receipt().partners[0].wipe == WipeDates() && pair.subscription?.pulls == true)
+        try pair.subscriber.completeTurnover()
+        try pair.pull()
+        #expect(try pair.receipt().partners[0].wipe.goneFromStores == pair.subscriber.time)
+        #expect(try pair.subscription?.pulls == false && pair.key.publications[0].lease == nil)
+    }
+
+    @Test func `a wipe that is recorded just before the first pull after a restore does not last`() throws {
+        let backup = try pair.subscriber.backup()
+        try pair.destroy()
+        try pair.pull()
+        try pair.subscriber.completeTurnover()
+        let late = try pair.ticket()
+        pair.subscriber = try restored(backup, at: pair.subscriber.time + 1000)
+        let first = try pair.responder(to: pair.ticket())
+        _ = try pair.send(late)
+        #expect(try pair.receipt().partners[0].wipe.isComplete)
+        try pair.owner.accept([try #require(first.command)])
+        _ = try pair.send(late)
+        #expect(try pair.receipt().partners[0].wipe == WipeDates())
+    }
+
+    @Test func `the pull that reopens receipts confirms nothing and gets no lease`() throws {
+        let backup = try wipeAfterBackup()
+        pair.subscriber = try restored(backup, at: pair.subscriber.time + 1000)
+        let response = try pair.send(pair.ticket()).response
+        #expect(response.answer.status == .published && !response.answer.grantsLease && response.versions.isEmpty)
+        #expect(try pair.key.versions[1].deliveries[0].confirmedAt == nil)
+    }
+
+    @Test func `a recovered subscriber that repeats its dates reopens nothing`() throws {
+        _ = try wipeAfterBackup()
+        let before = try pair.receipt().partners
+        pair.owner.time += 1000
+        try pair.subscriber.take(.close(RestoreFixture.origin(""), Restoration.Opening()))
+        try pair.pull()
+        #expect(
+            try pair.receipt().partners == before && pair.key.publications[0].subscription == pair.subscription?.serial)
+    }
+
+    @Test func `the restore of a subscriber leaves an attested line alone`() throws {
+        let backup = try pair.subscriber.backup()
+        try pair.destroy()
+        try pair.owner.accept([attestation])
+        pair.subscriber = try restored(backup, at: pair.subscriber.time + 1000)
+        try pair.pull(times: 2)
+        #expect(try pair.receipt().partners[0].attestedBy == pair.owner.principal)
     }
 
     @Test func `a wipe that is not reported yet waits for the turnover after a recovery`() throws {
@@ -300,7 +386,7 @@ struct PartnerReceiptTests {
         #expect(keyCount == 0 && pair.subscriber.view.image().backedUpKeyCount == 0)
         pair.subscriber = try restored(backup, at: pair.subscriber.time + 1)
         #expect(pair.state == .waiting)
-        try pair.pull()
+        try pair.pull(times: 2)
         #expect(try pair.copy.heldVersions == [.first] && pair.obstacle() == .versionOfDisabledKey)
     }
 
@@ -316,7 +402,7 @@ struct PartnerReceiptTests {
         let attempt = pair.subscriber.attempt
         let change = RepeatedChange.deleteResource(Subscription.id(of: pair.copyName), generation: .max)
         try pair.subscriber.take(.redo([change], attempt: attempt), .finishRedo(attempt: attempt))
-        try pair.pull()
+        try pair.pull(times: 2)
         if survives {
             #expect(try pair.state == .live && pair.obstacle() == .versionOfDisabledKey)
         } else {
@@ -331,7 +417,7 @@ struct PartnerReceiptTests {
         try group.take(.redo([.disableKey(id)], attempt: group.attempt), .finishRedo(attempt: group.attempt))
         group.time = pair.subscriber.time
         pair.subscriber = group
-        try pair.pull()
+        try pair.pull(times: 2)
         #expect(try pair.obstacle() == .versionOfDisabledKey)
     }
 }
