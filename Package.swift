@@ -126,7 +126,7 @@ let package = Package(
             name: "AuditFormats",
             dependencies: [
                 "Addressing", "Bytes", "Files", "KeyCrypto", "KeyModel", "Sovereignty", "Telemetry", "YAMLGuard",
-                crypto, "TraceContext",
+                crypto, "TraceContext", "TimeFormats",
             ]),
         .target(
             name: "Backup",
@@ -280,7 +280,7 @@ let package = Package(
         .target(
             name: "Serving",
             dependencies: [
-                "Bytes", "Cluster", "KeyReplication",
+                "AuditFormats", "Bytes", "Cluster", "KeyReplication",
                 "KeyModel", "ServiceCore", "Telemetry", "Files", "Identity", "Topology", "Transport", deque, nio,
             ]),
         .target(

@@ -107,7 +107,7 @@ final class NodeSeals: Sendable {
         }
         if let opener = keyring.opener {
             logger.notice("unsealed", metadata: [LogKey.seal: "\(opener)"])
-            records.append(record("start", effect: "unsealed by \(opener)"))
+            records.append(record("start", effect: .node(.unsealed(by: opener))))
         }
         if !records.isEmpty { append(records, about: "the unsealing") }
         for seal in keyring.status where !seal.isEnrolled {
@@ -136,8 +136,9 @@ final class NodeSeals: Sendable {
                 metadata: [LogKey.seal: "\(name)", LogKey.errorReason: "\(problem)"])
         case .replaced(let former, let version):
             logger.notice("seal rewrapped", metadata: [LogKey.seal: "\(name)", "keyVersion": "\(version)"])
-            let change = former == version ? "the key has a new name" : "from key version \(former) to \(version)"
-            append([record("rewrapSeals", effect: "\(name): \(change)")], about: "a rewrap")
+            let change: NodeEffect =
+                former == version ? .sealKeyRenamed(name) : .sealRewrapped(name, fromKeyVersion: former, to: version)
+            append([record("rewrapSeals", effect: .node(change))], about: "a rewrap")
         }
     }
 
@@ -191,7 +192,7 @@ final class NodeSeals: Sendable {
 
     // MARK: - Audit
 
-    func record(_ action: String, effect: String) -> AuditRecord {
+    func record(_ action: String, effect: AuditEffect) -> AuditRecord {
         var record = AuditRecord(
             time: Timestamp.now().nanoseconds, action: action, decision: .allow, outcome: .done, node: place.name,
             region: place.region)

@@ -24,7 +24,7 @@ struct SealHandler: AsyncUnaryService {
     }
 
     private func perform(_ method: SealMethod, _ request: Claviger_V1_SealRequest, for peer: UnaryPeer) async throws {
-        var record = seals.record(method.action, effect: request.names.joined(separator: ", "))
+        var record = seals.record(method.action, effect: .node(.seals(request.names, isIncomplete: false)))
         record.principal = peer.credentials.map { "uid:\($0.uid)" } ?? ""
         record.authentication = "unix"
         record.door = "control"
@@ -41,7 +41,7 @@ struct SealHandler: AsyncUnaryService {
                 }
             }
         } catch let error as SealError where error.code == .incomplete {
-            record.effect += "; files are still to be written"
+            record.effect = .node(.seals(request.names, isIncomplete: true))
             failure = GRPCStatus(
                 .aborted, "the change is in effect, and the node keeps retrying to write its files: \(error)")
         } catch {

@@ -51,8 +51,9 @@ package final class FailedAuthentications: Sendable {
             outcome: AuditOutcome(.unauthenticated), node: core.node, region: core.region.name)
         record.source = entry.source
         record.door = entry.api
-        record.effect =
-            "\(entry.count) refused\(entry.source.isEmpty ? " from further sources" : ""); the last: \(entry.cause)"
+        record.effect = .node(
+            .authenticationsRefused(
+                count: entry.count, fromFurtherSources: entry.source.isEmpty, lastCause: entry.cause))
         return record
     }
 }

@@ -1,3 +1,4 @@
+package import AuditFormats
 package import KeyModel
 package import ServiceCore
 import Synchronization
@@ -84,7 +85,7 @@ package final class CallRunner: Sendable {
     /// that the caller is to get. `context` is nil where the call has not come as far as having one.
     package func fail(
         _ call: any IncomingCall, as operation: ServedOperation, with error: KMSError, in context: RequestContext?,
-        effect: String? = nil, completion: @escaping @Sendable (KMSError) -> Void
+        effect: AuditEffect? = nil, completion: @escaping @Sendable (KMSError) -> Void
     ) {
         let started = context?.receivedAt ?? monotonicNow()
         record(error, of: call, as: operation, in: context, effect: effect) { error in
@@ -178,14 +179,15 @@ package final class CallRunner: Sendable {
 
     private func record(
         _ error: KMSError, of call: any IncomingCall, as operation: ServedOperation, in context: RequestContext?,
-        effect: String? = nil, completion: @escaping @Sendable (KMSError) -> Void
+        effect: AuditEffect? = nil, completion: @escaping @Sendable (KMSError) -> Void
     ) {
         let context = context ?? (try? call.callerContext())
-        guard let context, let refused = call.refusedCall(effect: effect ?? "\(operation.name) refused") else {
+        guard let context, let refused = call.refusedCall() else {
             core.failures.report(error, during: operation.name, in: context)
             return completion(error)
         }
-        core.record(refused, with: error, in: context, completion: completion)
+        let effect = effect ?? .call(.refused(operation: operation.name))
+        core.record(refused, as: effect, with: error, in: context, completion: completion)
     }
 }
 

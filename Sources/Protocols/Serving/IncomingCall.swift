@@ -21,7 +21,7 @@ package protocol IncomingCall: AnyObject, Sendable {
     /// The caller, for the record of a call that failed before it had a context.
     func callerContext() throws(KMSError) -> RequestContext
     /// How a failure outside of any service is recorded; nil for an operation that leaves no records.
-    func refusedCall(effect: String) -> RefusedCall?
+    func refusedCall() -> RefusedCall?
 }
 
 /// Why a call has no reply. Each protocol maps this to its own errors.

@@ -28,7 +28,7 @@ package struct ApprovalService: Sendable {
             let approvers = ApproverSet(
                 members: members.sorted { $0.principal < $1.principal }, required: required, cluster: core.clusterID,
                 group: runtime.group.rawValue)
-            call.record.effect = "approvers: \(required) of [\(members.map(\.principal).joined(separator: ", "))]"
+            call.record.effect = .access(.approversSet(required: required, members: members.map(\.principal)))
             return try await core.proposer.propose(
                 .access(.setApprovers(approvers)), idempotencyKey: idempotencyKey, call: &call
             ).token
@@ -65,9 +65,9 @@ package struct ApprovalService: Sendable {
             let approvers = runtime.view.approvers
             let requests = { runtime.view.approvalRequests.filter { $0.id == id } }
             let signer = approvers.members.first { $0.publicKey == vote.publicKey }?.principal ?? "an unknown key"
-            call.record.effect =
-                "\(vote.approves ? "approval" : "rejection") of request \(Hexadecimal.encode(id.prefix(32))) by "
-                + "\(signer): \(requests().first?.summary ?? "not open")"
+            let summary = requests().first?.summary ?? "not open"
+            call.record.effect = .access(
+                .vote(approves: vote.approves, request: Array(id.prefix(32)), signer: signer, summary: summary))
             try await core.proposer.propose(
                 .access(.vote(request: id, vote)), idempotencyKey: idempotencyKey, call: &call)
             return Approvals(
@@ -85,7 +85,7 @@ package struct ApprovalService: Sendable {
             guard let rule = heldBackRule(at: runtime) else {
                 return runtime.appliedToken
             }
-            call.record.effect = "rule of version \(rule.version)"
+            call.record.effect = .access(.ruleAdopted(version: rule.version))
             return try await core.proposer.propose(
                 .access(.loosenRule(maxStaleness: rule.maxStaleness, servePlaintextAt: rule.servePlaintextAt)),
                 idempotencyKey: idempotencyKey, call: &call

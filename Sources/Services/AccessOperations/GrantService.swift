@@ -44,8 +44,8 @@ package struct GrantService: Sendable {
                         detail: "no policy allows it with this context, so createGrant cannot pass it on")
                 }
             }
-            call.record.effect =
-                "\(grant.rule) to \(grant.principal): \(grant.actions.map(\.rawValue).joined(separator: ", "))"
+            call.record.effect = .access(
+                .grantCreated(id: grant.id, principal: grant.principal, actions: grant.actions.map(\.rawValue)))
             if context.isDryRun { return Written(grant, token: runtime.appliedToken) }
             let token = try await core.proposer.propose(
                 .access(.createGrant(key.name, grant)), idempotencyKey: idempotencyKey, call: &call
@@ -89,7 +89,7 @@ package struct GrantService: Sendable {
         async throws(KMSError) -> ConsistencyToken
     {
         guard NameRules.isName(id) else { throw KMSError(.invalidRequest, "this is not the id of a grant") }
-        call.record.effect = "grant:\(id) revoked"
+        call.record.effect = .access(.grantRevoked(id: id))
         if call.context.isDryRun {
             guard runtime.view.grants(on: key.name).contains(where: { $0.id == id }) else {
                 throw KMSError(Refusal(.noSuchGrant, .key(key.name)))

@@ -16,8 +16,8 @@ package struct LimitService: Sendable {
         try await core.serve(.setLimit, in: context) { call in
             let subject = try await admit(limit.scope, subject: limit.subject, placement: placement, call: &call)
             let limit = RateLimit(scope: limit.scope, subject: subject, rate: limit.rate, burst: limit.burst)
-            call.record.effect =
-                "\(Self.name(of: limit.scope, subject: limit.subject)): \(limit.rate) a second, burst \(limit.burst)"
+            call.record.effect = .access(
+                .limitSet(limit.scope, subject: limit.subject, rate: limit.rate, burst: limit.burst))
             return try await core.proposer.propose(
                 .access(.setLimit(limit)), idempotencyKey: idempotencyKey, call: &call
             ).token
@@ -31,7 +31,7 @@ package struct LimitService: Sendable {
     ) async throws(KMSError) -> ConsistencyToken {
         try await core.serve(.setLimit, in: context) { call in
             let subject = try await admit(scope, subject: subject, placement: placement, isRemoval: true, call: &call)
-            call.record.effect = "\(Self.name(of: scope, subject: subject)) removed"
+            call.record.effect = .access(.limitRemoved(scope, subject: subject))
             return try await core.proposer.propose(
                 .access(.removeLimit(scope, subject: subject)), idempotencyKey: idempotencyKey, call: &call
             ).token
@@ -72,9 +72,5 @@ package struct LimitService: Sendable {
         call.record.describe(target)
         try core.authorize(target, call: &call)
         return subject
-    }
-
-    private static func name(of scope: RateLimit.Scope, subject: String) -> String {
-        subject.isEmpty ? "default limit of a \(scope.noun)" : "limit of \(scope.noun) \(subject)"
     }
 }

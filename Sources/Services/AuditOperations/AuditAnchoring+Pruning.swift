@@ -21,7 +21,7 @@ extension AuditAnchoring {
         for runtime in held { try await anchor(runtime, closed: last) }
         let starts = try await positions(at: last, in: file)
         let removed = file.start.sequence + 1...last
-        let effect = "records \(removed.lowerBound) to \(last) pruned"
+        let effect = AuditEffect.node(.pruned(removed))
         for name in series.filter({ $1.next.start.sequence < last }).keys.sorted() {
             try await writeOwnRecord("audit.prune", in: name, effect: effect, for: context)
         }

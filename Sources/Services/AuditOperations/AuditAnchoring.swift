@@ -145,7 +145,7 @@ struct AuditAnchoring: Sendable {
         } catch {
             throw KMSError(.internalError, "an audit head cannot be signed", cause: error)
         }
-        try await writeOwnRecord(HeadStatement.action, in: name, effect: head.text, for: core.ownContext)
+        try await writeOwnRecord(HeadStatement.action, in: name, effect: .node(.head(head)), for: core.ownContext)
         let anchor = AuditAnchor(
             replica: replica, publicKeys: key.publicKeys, previous: head.previous, statement: statement,
             signature: signature)
@@ -173,7 +173,7 @@ extension HeadStatement {
 extension AuditAnchoring {
     /// Makes a record about the log itself durable.
     func writeOwnRecord(
-        _ action: String, in placement: String, effect: String, for context: RequestContext
+        _ action: String, in placement: String, effect: AuditEffect, for context: RequestContext
     ) async throws(KMSError) {
         var record = AuditRecord(
             time: core.wallClock() * 1_000_000, action: action, decision: .allow, outcome: .done, node: core.node,

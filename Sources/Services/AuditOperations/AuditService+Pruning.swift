@@ -35,10 +35,10 @@ extension AuditService {
                 try await anchoring.prune(before: cutoff, for: context)
             }
             if let removed = result.removed {
-                call.record.effect = "records \(removed.lowerBound) to \(removed.upperBound) pruned"
+                call.record.effect = .node(.pruned(removed))
                 return result
             }
-            call.record.effect = "nothing pruned"
+            call.record.effect = .node(.nothingPruned)
             _ = try await self.closeFile(begunBefore: cutoff)
             if let keeper = result.keeper, !keeper.isHeld { throw self.refusal(by: keeper, olderThan: age) }
             if !undercut.isEmpty, let keeper = AuditKeeper.strictest(at: core), keeper.keptFrom < cutoff {
@@ -150,7 +150,7 @@ extension AuditService {
     ) async throws(KMSError) {
         try await core.serve(.pruneAudit, in: context) { call in
             _ = try await core.admitToPlacement(runtime.name.rawValue, call: &call)
-            call.record.effect = "prune of records older than \(AuditRetention.text(age)), inside the minimum retention"
+            call.record.effect = .node(.earlyPrune(olderThan: age))
             let key = Array("prune before \(cutoff)".utf8)
             _ = try await core.proposer.propose(
                 .access(.releaseAudit(olderThan: age)), idempotency: try core.proposer.idempotency(key, request: key),

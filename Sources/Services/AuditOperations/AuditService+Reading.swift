@@ -120,7 +120,7 @@ extension AuditService {
         }
         guard query.jurisdictions.allSatisfy(placement.allowedJurisdictions.contains) else {
             call.record.decision = .deny
-            call.record.effect = "to \(query.jurisdictions.joined(separator: ","))"
+            call.record.effect = .read(.auditRecordsRefused(jurisdictions: query.jurisdictions))
             let allowed = placement.allowedJurisdictions.joined(separator: ", ")
             throw KMSError(.sovereigntyViolation, "records of placement \(name) must stay under \(allowed)")
         }
@@ -147,11 +147,13 @@ extension AuditService {
         return targets.isEmpty ? [AccessTarget(placement: runtime.name)] : targets
     }
 
-    private static func effect(of page: AuditPage, for query: AuditQuery) -> String {
+    private static func effect(of page: AuditPage, for query: AuditQuery) -> AuditEffect {
         let numbers = page.records.map(\.sequence)
-        let range = numbers.isEmpty ? "" : " from \(numbers.min() ?? 0) to \(numbers.max() ?? 0)"
-        let destination = query.jurisdictions.isEmpty ? "" : " for \(query.jurisdictions.joined(separator: ","))"
-        return "\(numbers.count) records\(range)\(destination)\(page.isPartial ? ", partial" : "")"
+        let sequences = numbers.min().map { first in first...(numbers.max() ?? first) }
+        return .read(
+            .auditRecords(
+                count: numbers.count, sequences: sequences, jurisdictions: query.jurisdictions,
+                isPartial: page.isPartial))
     }
 }
 

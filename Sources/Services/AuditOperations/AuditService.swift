@@ -85,7 +85,7 @@ package final class AuditService: Sendable {
         let runtime = try core.runtime(of: try PlacementName(placement))
         if fresh {
             try await core.serve(.readAudit, in: context) { call in
-                call.record.effect = "a fresh head"
+                call.record.effect = .read(.shown(.freshHead))
                 _ = try await core.admitToPlacement(placement, call: &call)
             }
             try await withAnchoring { anchoring throws(KMSError) in

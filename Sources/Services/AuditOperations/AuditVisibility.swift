@@ -8,15 +8,12 @@ struct AuditVisibility: Sendable {
     let visibility: Visibility
     let view: KeyView
 
-    /// How the effect begins in the record that an import leaves on its wrapping key. The new key's name follows.
-    private static let wrappingEffect = "wrapping key for "
-
     /// A record is decided by its key with the tags that the key has now, or else by its tenant or its placement.
     func shows(_ record: AuditRecord) -> Bool {
         let placement = visibility.placement
-        if record.action == Action.importKey.rawValue, record.effect.hasPrefix(Self.wrappingEffect) {
-            let imported = record.effect.dropFirst(Self.wrappingEffect.count).prefix { $0 != ";" && $0 != " " }
-            if namesHidden(String(imported)) { return false }
+        // The record that an import leaves on its wrapping key names the new key.
+        if record.action == Action.importKey.rawValue, case .use(.wrappingKey(let imported)) = record.effect.lead {
+            if namesHidden(imported) { return false }
         }
         guard record.tenant.isEmpty else {
             guard let tenant = try? TenantName(record.tenant) else { return false }
@@ -37,7 +34,7 @@ struct AuditVisibility: Sendable {
         }
         // One part of a policy's text does not tell which tenant it is about.
         guard record.action != AuditDetail.action else { return false }
-        return visibility.shows(AccessTarget(placement: placement)) && !namesHidden(record.effect)
+        return visibility.shows(AccessTarget(placement: placement)) && !namesHidden(record.effectText)
     }
 
     /// Whether a text names a hidden tenant or key, as the record of a vote or of a policy may.

@@ -171,8 +171,8 @@ package final class AnomalyDetector: Sendable {
         record.principal = event.principal
         record.placement = runtime.name.rawValue
         record.door = "node"
-        record.effect = "\(verdict.flaggedUntil == nil ? "not flagged" : "flagged"), score \(verdict.score): "
-        record.effect += verdict.signals.map(\.rawValue).joined(separator: ", ")
+        let signals = verdict.signals.map(\.rawValue)
+        record.effect = .node(.anomaly(isFlagged: verdict.flaggedUntil != nil, score: verdict.score, signals: signals))
         // No reply waits for this record. A log that refuses it counts that, and raises its own alarm.
         core.audit.append(batch: [record]) { _ in }
     }

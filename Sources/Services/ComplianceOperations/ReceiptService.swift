@@ -32,7 +32,7 @@ package struct ReceiptService: Sendable {
             var bytes = try report.document(as: format)
             let digest = try ReportSignature.sign(&bytes, with: self.signingKey)
             call.record.keyVersion = receipt.version.number.rawValue
-            call.record.effect = "signed receipt, SHA-256 \(Hexadecimal.encode(digest))"
+            call.record.effect = .read(.signedReceipt(digest: digest))
             call.record.bytesOut = UInt64(bytes.count)
             return bytes
         }

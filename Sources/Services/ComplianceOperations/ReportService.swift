@@ -78,7 +78,7 @@ package final class ReportService: Sendable {
             let seals = await self.seals?.take(of: asked, as: core.cluster.replica.rawValue) ?? [:]
             let id = try core.randomBytes(16)
             try self.admit(id, job: Job(placement: runtime.name, principal: context.principal))
-            call.record.effect = "report \(Hexadecimal.encode(id)): \(kind.rawValue) at index \(source.logIndex)"
+            call.record.effect = .node(.reportBegun(id: id, kind: kind.rawValue, index: source.logIndex))
             let limit =
                 sizeLimit == 0 ? ReportSignature.largest : min(Int(clamping: sizeLimit), ReportSignature.largestInPages)
             self.queue.async {
@@ -107,10 +107,11 @@ package final class ReportService: Sendable {
                 try await Task.sleep(for: .milliseconds(20))
             }
             let signed = try self.result(of: id, in: runtime.name, for: context.principal)
-            call.record.effect = "report \(Hexadecimal.encode(id)): "
-            call.record.effect +=
-                signed.map { "from byte \(offset), SHA-256 \(Hexadecimal.encode($0.digest))" } ?? "waiting"
-            guard let signed else { return nil }
+            guard let signed else {
+                call.record.effect = .read(.reportPending(id: id))
+                return nil
+            }
+            call.record.effect = .read(.reportPage(id: id, offset: offset, digest: signed.digest))
             guard offset < signed.size else {
                 throw KMSError(.invalidRequest, "the offset is past the end of the report")
             }
@@ -130,7 +131,7 @@ package final class ReportService: Sendable {
     ) async throws(KMSError) -> (keys: [HolderKeys.Entry], missing: [String]) {
         try await core.serve(.createReport, in: context) { call in
             let view = try await core.admitToPlacement(placement, call: &call).view
-            call.record.effect = "public keys"
+            call.record.effect = .read(.listed(.reportKeys))
             let own = self.core.cluster.replica.rawValue
             let anchors = view.auditAnchors
             // A former holder's anchor stays, and its key must not verify the reports that it goes on to sign.

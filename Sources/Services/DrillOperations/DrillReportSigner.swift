@@ -40,8 +40,7 @@ package struct DrillReportSigner: Sendable {
                 throw KMSError(.quotaExceeded, "the report on the drill has more than \(Self.limit) bytes")
             }
             let digest = try ReportSignature.sign(&bytes, with: signingKey)
-            call.record.effect =
-                "report on a drill that \(record.isGood ? "passed" : "failed"), SHA-256 \(Hexadecimal.encode(digest))"
+            call.record.effect = .node(.drillReported(passed: record.isGood, digest: digest))
             return bytes
         }
     }

@@ -87,7 +87,7 @@ package final class SilenceService: Sendable {
             }
             let leaving = try self.numbers(of: nodes + [node])
             try self.check(length)
-            call.record.effect = "prepared to be silent for \(Self.text(length))"
+            call.record.effect = .federation(.silencePrepared(milliseconds: Self.milliseconds(of: length)))
             try self.reserve(
                 Drill(id: id, principal: context.principal, length: length, reservedUntil: .now + Self.reservation))
             do throws(KMSError) {
@@ -104,18 +104,18 @@ package final class SilenceService: Sendable {
     package func begin(drill id: [UInt8], in context: RequestContext) async throws(KMSError) {
         try await core.serve(.manageNodes, in: context) { call in
             try await core.admitToFederation(call: &call)
-            call.record.effect = try self.drill.withLock { drill throws(KMSError) in
+            call.record.effect = try self.drill.withLock { drill throws(KMSError) -> AuditEffect in
                 guard let known = drill, known.id == id, Self.holdsNode(known), self.isInService else {
                     throw Self.unprepared
                 }
-                if case .silent = known.stage { return "silent already" }
+                if case .silent = known.stage { return .federation(.silentAlready) }
                 guard case .prepared = known.stage else { throw Self.unprepared }
                 self.silence.begin(for: known.length) { [core = self.core] in
                     $0 == known.principal || core.access.isOperator($0)
                 }
                 drill?.stage = .silent(self.audit.mark())
                 self.observe(true)
-                return "silent for at most \(Self.text(known.length))"
+                return .federation(.silenceBegun(milliseconds: Self.milliseconds(of: known.length)))
             }
             self.trigger.fire()
         }
@@ -133,7 +133,7 @@ package final class SilenceService: Sendable {
                 ending.length = drill.map { $0.length - $0.unused } ?? .zero
                 return mark
             }
-            call.record.effect = ending.isEndedNow ? "silence ended" : "was not silent"
+            call.record.effect = .federation(ending.isEndedNow ? .silenceEnded : .wasNotSilent)
             guard let mark else { return ending }
             ending.wasSilent = true
             ending.unexported = try await self.audit.unexportedRecords(at: mark)
@@ -171,7 +171,9 @@ package final class SilenceService: Sendable {
         }
     }
 
-    private static func text(_ length: Duration) -> String { "\(Int64(length / .milliseconds(1))) ms" }
+    private static func milliseconds(of length: Duration) -> Int64 { Int64(length / .milliseconds(1)) }
+
+    private static func text(_ length: Duration) -> String { "\(milliseconds(of: length)) ms" }
 
     private func numbers(of nodes: [String]) throws(KMSError) -> Set<UInt16> {
         let state = core.directory.state

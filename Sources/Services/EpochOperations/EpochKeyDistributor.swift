@@ -146,7 +146,7 @@ package final class EpochKeyDistributor: Sendable {
         case .wipe(let number):
             try core.materials.wipe(runtime.name, epoch: number)
             try await core.serveOwnStep(.manageEpochs, at: runtime) { call in
-                call.record.effect = "epoch key \(number) wiped"
+                call.record.effect = .epoch(.keyWiped(number))
             }
         case .fetch(let number): await fetch(number, at: runtime)
         case .begin(let number):

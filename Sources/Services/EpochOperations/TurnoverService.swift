@@ -59,7 +59,7 @@ package struct TurnoverService: Sendable {
     package func requestTurnover(
         of placement: String, tenantKeys: Bool, idempotencyKey: [UInt8], in context: RequestContext
     ) async throws(KMSError) -> TurnoverStatus {
-        let effect = tenantKeys ? "turnover of epoch and tenant keys" : "turnover of the epoch"
+        let effect = EpochEffect.turnover(withTenantKeys: tenantKeys)
         return try await manageEpochs(of: placement, effect: effect, idempotencyKey: idempotencyKey, in: context) { _ in
             .requestTurnover(tenantKeys: tenantKeys)
         }
@@ -70,13 +70,10 @@ package struct TurnoverService: Sendable {
         of placement: String, epochPeriod: Int64?, backupRetention: Int64?, auditRetention: Int64? = nil,
         idempotencyKey: [UInt8], in context: RequestContext
     ) async throws(KMSError) -> TurnoverStatus {
-        let effect = [
-            epochPeriod.map { "epoch period \($0) ms" }, backupRetention.map { "backup retention \($0) ms" },
-            auditRetention.map { "audit retention \($0) ms" },
-        ]
+        let effect = EpochEffect.configured(
+            epochPeriod: epochPeriod, backupRetention: backupRetention, auditRetention: auditRetention)
         return try await manageEpochs(
-            of: placement, effect: effect.compactMap { $0 }.joined(separator: ", "), idempotencyKey: idempotencyKey,
-            in: context
+            of: placement, effect: effect, idempotencyKey: idempotencyKey, in: context
         ) { view in
             // An older program could not read the entry, and would halt.
             if auditRetention != nil {
@@ -91,7 +88,7 @@ package struct TurnoverService: Sendable {
     package func attestWipe(
         of node: String, incarnation: UInt32, in placement: String, idempotencyKey: [UInt8], in context: RequestContext
     ) async throws(KMSError) -> TurnoverStatus {
-        let effect = "disk \(incarnation) of node \(node) attested as destroyed"
+        let effect = EpochEffect.diskAttested(node: node, incarnation: incarnation)
         return try await manageEpochs(of: placement, effect: effect, idempotencyKey: idempotencyKey, in: context) {
             view in
             let wipe = view.lifecycle.formerHolders.map(\.wipe).last {
@@ -118,12 +115,12 @@ package struct TurnoverService: Sendable {
     }
 
     private func manageEpochs(
-        of placement: String, effect: String, idempotencyKey: [UInt8], in context: RequestContext,
+        of placement: String, effect: EpochEffect, idempotencyKey: [UInt8], in context: RequestContext,
         command: (KeyView) async throws -> LifecycleCommand
     ) async throws(KMSError) -> TurnoverStatus {
         try await core.serve(.manageEpochs, in: context) { call in
             let runtime = try await core.admitToPlacement(placement, call: &call)
-            call.record.effect = effect
+            call.record.effect = .epoch(effect)
             try await core.proposer.propose(
                 .lifecycle(command(runtime.view)), idempotencyKey: idempotencyKey, call: &call)
             return TurnoverStatus(runtime.view)

@@ -24,9 +24,9 @@ extension FederationService {
             let store = keepingStores ? try self.fencedStore(of: present) : nil
             if keepingStores { present = try await self.passAbandonedIncarnations(of: present, in: context) }
             let node = try await self.renew(present, with: store, in: context)
-            let disk = keepingStores ? "its stores" : "an empty disk"
-            call.record.effect = "node \(name) may come back with \(disk) as incarnation \(node.incarnation)"
-            return call.record.effect
+            call.record.effect = .federation(
+                .nodeReadmitted(name, incarnation: node.incarnation, keepsStores: keepingStores))
+            return call.record.effectText
         }
     }
 

@@ -44,7 +44,7 @@ extension FederationService {
         _ subject: String, reason: String, reach: RevocationReach, in context: RequestContext
     ) async throws(KMSError) -> Bool {
         try await core.serve(.manageNodes, in: context) { call in
-            let list = try await self.prepare("revoke", subject, reason: reason, call: &call)
+            let list = try await self.prepare(.revoked(subject: subject), subject, reason: reason, call: &call)
             try reach.requireRevocable()
             if list.contains(subject) { return false }
             if !reach.nodes(subject).isEmpty {
@@ -63,7 +63,7 @@ extension FederationService {
     ) async throws(KMSError) {
         try await core.serve(.manageNodes, in: context) { call in
             try await core.admitToFederation(call: &call)
-            call.record.effect = "rehearsal"
+            call.record.effect = .federation(.rehearsal)
             _ = try await self.confirmedRevocations(in: context)
             guard let cluster = self.directory.cluster else { throw KMSError(Refusal(.federationNotStarted)) }
             try FeatureLevel.require(FeatureLevel.reconfiguration, inForce: cluster.featureLevel)
@@ -84,7 +84,7 @@ extension FederationService {
     /// Takes a key or a name off the list. Returns whether it was there.
     package func unrevoke(_ subject: String, in context: RequestContext) async throws(KMSError) -> Bool {
         try await core.serve(.manageNodes, in: context) { call in
-            guard try await self.prepare("unrevoke", subject, call: &call).contains(subject) else {
+            guard try await self.prepare(.unrevoked(subject: subject), subject, call: &call).contains(subject) else {
                 return false
             }
             _ = try await self.controller.propose(
@@ -95,12 +95,12 @@ extension FederationService {
 
     /// The subjects on the list, for a caller who may change it.
     private func prepare(
-        _ verb: String, _ subject: String, reason: String = "", call: inout Call
+        _ effect: FederationEffect, _ subject: String, reason: String = "", call: inout Call
     ) async throws(KMSError) -> [String] {
         try await core.admitToFederation(call: &call)
         try Revocation.check(subject: subject, reason: reason)
         // A redo reads these two words, so the reason stands apart.
-        call.record.effect = "\(verb) \(subject)"
+        call.record.effect = .federation(effect)
         if !reason.isEmpty { call.record.details = [AuditDetail("reason", text: reason)] }
         let list = try await confirmedRevocations(in: call.context)
         // An older program would halt at the command.

@@ -21,7 +21,7 @@ extension FederationService {
             let former = self.directory.cluster?.featureLevel ?? FeatureLevel.first
             let survey = await self.surveyPrograms()
             let found = ClusterUpgrade(formerLevel: former, level: max(former, survey.commonLevel), survey: survey)
-            call.record.effect = isRehearsal ? "rehearsal" : "feature level \(former) to \(found.level)"
+            call.record.effect = .federation(isRehearsal ? .rehearsal : .upgraded(from: former, to: found.level))
             guard !isRehearsal else { return found }
             try Self.check(survey, above: former)
             if found.level > former { try await self.raise(to: found.level, in: context) }

@@ -176,7 +176,7 @@ package final class FederationService: Sendable {
         try await core.serve(.transferLeadership, in: context) { call in
             try await core.admitToFederation(call: &call)
             let target = try node.isEmpty ? nil : self.known(node).replica
-            call.record.effect = "group \(group) to \(node.isEmpty ? "any other voter" : "node \(node)")"
+            call.record.effect = .federation(.leadershipTransferred(group: group, to: node.isEmpty ? nil : node))
             do throws(ClusterError) {
                 try await self.core.cluster.transferLeadership(of: GroupID(group), to: target.map { ReplicaID($0) })
             } catch {
@@ -196,7 +196,7 @@ package final class FederationService: Sendable {
         try await core.serve(.manageNodes, in: context) { call in
             try await core.admitToFederation(call: &call)
             try self.requireSelf(node)
-            call.record.effect = "node \(node) drains"
+            call.record.effect = .federation(.draining(node: node))
             self.startDrain()
         }
     }
@@ -215,7 +215,7 @@ package final class FederationService: Sendable {
             guard seconds <= NodeIsolation.longestSeconds else {
                 throw KMSError(.invalidRequest, "a node is isolated for at most \(NodeIsolation.longestSeconds) s")
             }
-            call.record.effect = seconds == 0 ? "back in service" : "out of service for \(seconds) s"
+            call.record.effect = .federation(seconds == 0 ? .backInService : .isolated(seconds: seconds))
             if seconds == 0 {
                 self.isolation.end()
             } else {

@@ -44,7 +44,8 @@ struct LeaseWriter: Sendable {
     /// `outcome` says in the records what became of the leases.
     @discardableResult
     func edit(
-        _ ids: [LeaseID], outcome: String, until end: ContinuousClock.Instant? = nil, decide: @escaping Decision
+        _ ids: [LeaseID], outcome: ResourceSummary.LeaseOutcome, until end: ContinuousClock.Instant? = nil,
+        decide: @escaping Decision
     ) async throws(KMSError) -> (count: Int, isComplete: Bool) {
         var count = 0
         var rest = ids[...]
@@ -65,7 +66,7 @@ struct LeaseWriter: Sendable {
         async throws(KMSError) -> (count: Int, isComplete: Bool)
     {
         let core = table.core
-        return try await edit(ids, outcome: "ended: \(cause.rawValue)", until: end) { lease, _ in
+        return try await edit(ids, outcome: .ended(cause), until: end) { lease, _ in
             LeaseEdit.ending(lease, because: cause, now: core.wallClock())
         }
     }
@@ -77,7 +78,9 @@ struct LeaseWriter: Sendable {
         return min(LeaseLimits.leasesInEntry, max(1, Self.bytesForNotes / noteBytes))
     }
 
-    private func write(_ ids: [LeaseID], inEntriesOf size: Int, outcome: String, decide: @escaping Decision) async
+    private func write(
+        _ ids: [LeaseID], inEntriesOf size: Int, outcome: ResourceSummary.LeaseOutcome, decide: @escaping Decision
+    ) async
         -> [Result<Int, KMSError>]
     {
         await withTaskGroup(of: Result<Int, KMSError>.self) { group in
@@ -91,7 +94,9 @@ struct LeaseWriter: Sendable {
         }
     }
 
-    private func writeEntry(_ ids: [LeaseID], outcome: String, decide: Decision) async -> Result<Int, KMSError> {
+    private func writeEntry(_ ids: [LeaseID], outcome: ResourceSummary.LeaseOutcome, decide: Decision) async -> Result<
+        Int, KMSError
+    > {
         do throws(KMSError) {
             let count: Int = try await table.core.serve(action, in: context) { call in
                 call.allow(at: table.runtime, by: rules)
@@ -101,7 +106,7 @@ struct LeaseWriter: Sendable {
                 try await table.resources.write(request: "edit leases", idempotencyKey: [], call: &call) {
                     transaction, _ in
                     count = try stage(ids, in: &transaction, decide: decide)
-                    transaction.summary = "\(count) \(count == 1 ? "lease" : "leases") \(outcome)"
+                    transaction.summary = .leases(count: count, outcome)
                 }
                 if count == 0 { call.omitRecord() }
                 return count

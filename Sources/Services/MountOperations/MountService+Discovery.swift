@@ -16,7 +16,7 @@ extension MountService {
         try await core.serve(.useToken, in: context) { call in
             let runtime = try await enter(tenant, in: placement, call: &call)
             let found = try mount(holding: path, of: tenant, at: runtime)
-            call.record.effect = found.map { "mount \($0.path) looked up" } ?? "unknown mount looked up"
+            call.record.effect = .read(found.map { .mount(path: $0.path) } ?? .shown(.unknownMount))
             if let found, hasRight(below: found, of: tenant, at: runtime, in: context) {
                 call.allow(by: "token")
                 return found
@@ -40,7 +40,7 @@ extension MountService {
         try await core.serve(.useToken, in: context) { call in
             let runtime = try await enter(tenant, in: placement, call: &call)
             call.allow(by: "token")
-            call.record.effect = "visible mounts listed"
+            call.record.effect = .read(.listed(.visibleMounts))
             let target = AccessTarget(placement: placement, tenant: tenant)
             let isManager = core.permits(.manageMounts, on: target, at: runtime, in: context)
             return try mounts(of: tenant, at: runtime).filter {
@@ -57,7 +57,7 @@ extension MountService {
         try await core.serve(.useToken, in: context) { call in
             let runtime = try await enter(tenant, in: placement, call: &call)
             call.allow(by: "token")
-            call.record.effect = "capabilities looked up"
+            call.record.effect = .read(.shown(.capabilities))
             return try body(runtime)
         }
     }

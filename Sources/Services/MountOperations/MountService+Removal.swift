@@ -15,13 +15,13 @@ extension MountService {
             let path = try MountPath(parsing: text).text
             // The list decides, so that the call never succeeds for a mount that stays in it.
             guard var found = try mounts(of: tenant, at: runtime).first(where: { $0.path == path }) else {
-                call.record.effect = "no mount \(path) to remove"
+                call.record.effect = .resource(.noMountToRemove(path: path))
                 return runtime.appliedToken
             }
             try requireRemovable(found, of: tenant, at: runtime, call: &call)
             let request = "remove mount\0\(tenant)\0\(path)"
             if try await wasRemoved(found, by: request, idempotencyKey: idempotencyKey, at: runtime, in: context) {
-                call.record.effect = "retry of a change that was made before"
+                call.record.effect = .call(.retry)
                 return runtime.appliedToken
             }
             let contents = contents(found.engine)
@@ -40,7 +40,7 @@ extension MountService {
                 transaction, _ in
                 try requireRemoval(of: found, tenant: tenant, in: &transaction)
                 try transaction.delete(MountRow.self, tenant: tenant, name: path)
-                transaction.summary = "mount \(path) removed"
+                transaction.summary = .named(.mountRemoved, path)
             }.token
         }
     }
@@ -96,7 +96,7 @@ extension MountService {
         let written = try await table.write(request: "close mount", idempotencyKey: [], call: &call) { transaction, _ in
             try requireRemoval(of: mount, tenant: tenant, in: &transaction)
             try transaction.put(row, tenant: tenant, name: mount.path)
-            transaction.summary = "mount \(mount.path) \(isClosed ? "closed for its removal" : "opened again")"
+            transaction.summary = .named(isClosed ? .mountClosed : .mountReopened, mount.path)
         }
         changed.stored?.generation = written.value
         return changed

@@ -70,7 +70,7 @@ package struct MountService: Sendable {
         try await core.serve(.manageMounts, in: context) { call in
             let runtime = try await core.admit(to: .tenant(placement, tenant), reading: .quorumIfAvailable, call: &call)
             try core.requireWithinMaximumStaleness(runtime, now: monotonicNow())
-            call.record.effect = "mounts listed"
+            call.record.effect = .read(.listed(.mounts))
             return try mounts(of: tenant, at: runtime)
         }
     }
@@ -92,7 +92,7 @@ package struct MountService: Sendable {
                 try transaction.put(MountGuard(), tenant: tenant, name: MountGuard.name)
                 try Self.requireRoom(for: mount.path, among: mounts(of: tenant, at: runtime))
                 try transaction.put(MountRow(mount), tenant: tenant, name: mount.path)
-                transaction.summary = "mount \(mount.path) of type \(engine.rawValue) added"
+                transaction.summary = .mountAdded(path: mount.path, type: engine.rawValue)
             }
             return Written(mount, token: written.token)
         }
@@ -118,7 +118,7 @@ package struct MountService: Sendable {
                 try change(&mount)
                 try mount.settings.check()
                 try transaction.put(MountRow(mount), tenant: tenant, name: name)
-                transaction.summary = "mount \(name) tuned"
+                transaction.summary = .named(.mountTuned, name)
             }.token
         }
     }

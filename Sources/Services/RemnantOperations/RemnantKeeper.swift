@@ -93,7 +93,7 @@ package final class RemnantKeeper: Sendable {
         }.get()
         let written = try await offload(for: placement) { try $0.write(state, of: placement, group: group) }
         guard let written else { return }
-        try await record("remnant \(written.id) written", in: placement)
+        try await record(.remnantWritten(id: written.id), in: placement)
     }
 
     // MARK: Asking
@@ -186,7 +186,7 @@ package final class RemnantKeeper: Sendable {
         }
         // The placement may have been recovered again since it knew the other versions.
         if last.open != nil { return try await review(name, after: Review(standing: last.standing)) }
-        try await record("remnant \(name.id) erased", in: placement)
+        try await record(.remnantErased(id: name.id), in: placement)
         try await offload(for: placement) { try $0.store.erase(name) }
         return nil
     }
@@ -216,11 +216,11 @@ package final class RemnantKeeper: Sendable {
         try await WorkerPool.walks.run(for: nil, in: placement) { [files] _ in Result { try work(files) } }.get()
     }
 
-    private func record(_ effect: String, in placement: PlacementName) async throws(KMSError) {
+    private func record(_ effect: RestoreEffect, in placement: PlacementName) async throws(KMSError) {
         try await core.serve(.manageNodes, in: core.ownContext) { call in
             call.record.decision = .allow
             call.record.placement = placement.rawValue
-            call.record.effect = effect
+            call.record.effect = .restore(effect)
         }
     }
 }

@@ -34,7 +34,7 @@ package struct SecretReceiptSigner: Sendable {
                 requester: context.principal, now: core.wallClock())
             var bytes = try report.document(as: format)
             let digest = try ReportSignature.sign(&bytes, with: signingKey)
-            call.record.effect = "signed receipt, SHA-256 \(Hexadecimal.encode(digest))"
+            call.record.effect = .read(.signedReceipt(digest: digest))
             call.record.bytesOut = UInt64(bytes.count)
             return bytes
         }

@@ -15,7 +15,7 @@ extension SecretService {
     ) async throws(KMSError) -> ConsistencyToken {
         try await changeDeletion(of: name, idempotencyKey: idempotencyKey, in: context) {
             let numbers = try versions.map(Self.set(of:))
-            return (.delete(numbers), numbers.map { "deleted versions \($0)" } ?? "deleted the current version")
+            return (.delete(numbers), .secret(.deleted(numbers)))
         }
     }
 
@@ -25,20 +25,20 @@ extension SecretService {
     ) async throws(KMSError) -> ConsistencyToken {
         try await changeDeletion(of: name, idempotencyKey: idempotencyKey, in: context) {
             let numbers = try Self.set(of: versions)
-            return (.undelete(numbers), "undeleted versions \(numbers)")
+            return (.undelete(numbers), .secret(.undeleted(numbers)))
         }
     }
 
     private func changeDeletion(
         of name: SecretName, idempotencyKey: [UInt8], in context: RequestContext,
-        _ describe: () throws -> (change: SecretCommand.Change, effect: String)
+        _ describe: () throws -> (change: SecretCommand.Change, effect: AuditEffect)
     ) async throws(KMSError) -> ConsistencyToken {
         try await core.serve(.deleteSecret, in: context) { call in
             let runtime = try await admit(to: name, exposing: .metadata, call: &call)
             let (change, effect) = try describe()
             call.record.effect = effect
             var writer = try SecretWriter(
-                for: name, request: effect, idempotencyKey: idempotencyKey, at: runtime, of: self, in: context)
+                for: name, request: effect.text, idempotencyKey: idempotencyKey, at: runtime, of: self, in: context)
             return try await writer.propose(call: &call) { _, _ in change }.token
         }
     }
@@ -85,7 +85,7 @@ extension SecretService {
 }
 
 extension SecretWriter {
-    /// Nil removes the whole secret. The effect of the record is the text by which a redo repeats the destruction.
+    /// Nil removes the whole secret. A redo repeats the destruction from the effect of its record.
     fileprivate mutating func destroy(_ versions: VersionSet?, call: inout Call) async throws -> ConsistencyToken {
         try await propose(call: &call) { writer, call in
             let id = writer.name.resourceID
@@ -93,11 +93,11 @@ extension SecretWriter {
                 try await writer.service.confirmAbsence(at: writer.runtime, in: writer.context)
             }
             guard let secret = try writer.runtime.view.secret(writer.name)?.value else {
-                call.record.effect = "no such secret"
+                call.record.effect = .secret(.absent)
                 return nil
             }
             let period = secret.writingPeriod(of: versions, now: writer.service.core.wallClock())
-            call.record.effect = RepeatedChange.destroySecret(id, secret.id, versions, writtenIn: period).text
+            call.record.effect = .secret(.destroyed(id, secret.id, versions, writtenIn: period))
             return .destroy(secret.id, versions)
         }.token
     }
@@ -138,7 +138,7 @@ extension SecretService: MountContents {
             try await table.write(request: "remove defaults", idempotencyKey: [], call: &call) { transaction, _ in
                 try mounts.requireRemoval(of: mount, tenant: tenant, in: &transaction)
                 try transaction.delete(SecretSettings.self, tenant: tenant, name: mount.path)
-                transaction.summary = "defaults of the mount removed"
+                transaction.summary = .event(.mountDefaultsRemoved)
             }
         }
     }

@@ -16,7 +16,7 @@ extension SecretService {
             call.record.keyVersion = UInt32(clamping: reading.version.number)
             call.record.bytesOut = UInt64(reading.value?.count ?? 0)
             if reading.value == nil {
-                call.record.effect = "no value: the version is \(reading.version.isDestroyed ? "destroyed" : "deleted")"
+                call.record.effect = .read(.secretWithoutValue(isDestroyed: reading.version.isDestroyed))
             }
             return reading
         }

@@ -32,7 +32,7 @@ extension SecretService {
         let runtime = try await core.enter(.tenant(name.placement, name.tenant), reading: .quorum, call: &call)
         call.record.describe(name.target)
         call.record.keyVersion = UInt32(clamping: version)
-        call.record.effect = "receipts"
+        call.record.effect = .read(.listed(.receipts))
         try core.authorize(name.target, call: &call)
         try core.throttle(tenant: name.tenant, key: nil, now: monotonicNow(), call: &call)
         let prefix = Hexadecimal.encode([UInt8](bigEndian: try SecretID.tag(ofPath: name.path)))

@@ -13,8 +13,8 @@ extension SecretService {
     ) async throws(KMSError) -> ConsistencyToken {
         try await core.serve(.configureSecret, in: context) { call in
             let runtime = try await admit(to: name, exposing: .metadata, call: &call)
-            let changes = settings.words + (metadata == nil ? [] : ["custom_metadata changed"])
-            call.record.effect = changes.joined(separator: ", ")
+            let changes = settings.storedItems + (metadata == nil ? [] : ["custom_metadata changed"])
+            call.record.effect = .secret(.configured(settings, changesMetadata: metadata != nil))
             let entries = (metadata?.setting ?? []).flatMap { [$0.name, $0.value] } + (metadata?.removing ?? [])
             var writer = try SecretWriter(
                 for: name, request: (["configure \(requiresSecret)"] + changes + entries).joined(separator: "\0"),
@@ -46,10 +46,10 @@ extension SecretService {
             let table = try await admit(toWhole: mount, call: &call)
             let runtime = try core.runtime(of: mount.placement)
             do throws(Refusal) { try change.validate() } catch { throw KMSError(error) }
-            let summary = (["defaults of the mount"] + change.words).joined(separator: ", ")
+            let request = (["defaults of the mount"] + change.storedItems).joined(separator: ", ")
             let rights = rightsToSettings(of: mount.folderTarget, at: runtime, in: context)
             let written = try await table.write(
-                request: "\(mount)\0\(summary)", idempotencyKey: idempotencyKey, call: &call
+                request: "\(mount)\0\(request)", idempotencyKey: idempotencyKey, call: &call
             ) { transaction, _ in
                 let found = try mounts.requireMount(holding: mount.path, of: mount.tenant, in: &transaction)
                 guard found?.engine == .secrets else { throw KMSError.noMount(holding: mount) }
@@ -63,7 +63,7 @@ extension SecretService {
                     throw KMSError(Refusal(.secretDeletionProtected))
                 }
                 try transaction.put(next, tenant: mount.tenant, name: mount.path)
-                transaction.summary = summary
+                transaction.summary = .mountDefaults(change)
             }
             return written.token
         }
@@ -87,16 +87,5 @@ extension SecretService {
             throw KMSError(.invalidRequest, "only a mount has defaults, and the mount of \(mount) is \(found.path)")
         }
         return ResourceTable(of: runtime, at: core)
-    }
-}
-
-extension SecretSettings.Change {
-    /// What an audit record says of the change.
-    fileprivate var words: [String] {
-        var words: [String] = []
-        if let maximumVersions { words.append("max_versions \(maximumVersions)") }
-        if let requiresCAS { words.append("cas_required \(requiresCAS)") }
-        if let deletionDelay { words.append("delete_version_after \(deletionDelay) ms") }
-        return words
     }
 }

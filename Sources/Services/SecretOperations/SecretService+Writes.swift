@@ -66,7 +66,7 @@ extension SecretService {
             update.rights = .update
             let written = try await writer.propose(call: &call) { writer, call in
                 let (basis, present) = try await basisOfPatch(of: name, at: runtime, in: context)
-                call.record.effect = "patch of version \(basis.number)"
+                call.record.effect = .secret(.patched(basis: basis.number))
                 let merged = try await compute(bytes: present.count + size, for: name) {
                     try JSON(secretValue: present).merging(patch: patch).secretBytes()
                 }
@@ -96,20 +96,20 @@ extension SecretService {
             update.metadata = source.metadata.map { SecretMetadata.Change(setting: $0) }
             update.imported = source.facts
             update.rights = rights.union(rightsToSettings(of: name.target, at: runtime, in: context))
-            call.record.effect = "imported settings"
+            call.record.effect = .secret(.settingsImported)
             var sealed: SealedValue?
             switch source.version {
             case .none: break
             case .destroyed:
                 update.version = SecretCommand.NewVersion(id: try writer.newVersionID(), value: nil)
-                call.record.effect = "imported as destroyed"
+                call.record.effect = .secret(.importedAsDestroyed)
             case .value(let value):
                 let plaintext = try value.secretBytes()
                 let made = try await writer.seal(plaintext)
                 sealed = made
                 update.version = SecretCommand.NewVersion(id: made.id, value: nil)
                 call.record.bytesIn = UInt64(plaintext.count)
-                call.record.effect = "imported"
+                call.record.effect = .secret(.imported)
             }
             try Self.validate(update)
             let otherBytes = update.metadata?.size ?? 0

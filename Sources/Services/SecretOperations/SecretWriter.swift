@@ -86,7 +86,7 @@ struct SecretWriter {
                 let earlier = await table.earlierOutcome(of: idempotency, about: name.resourceID, in: context),
                 earlier.refusal == nil
             else { throw error }
-            call.record.effect = "retry of a change that was made before"
+            call.record.effect = .call(.retry)
             return Written(earlier, token: runtime.appliedToken)
         }
         guard let mount else { throw KMSError.noMount(holding: name) }

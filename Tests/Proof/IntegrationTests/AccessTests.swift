@@ -92,7 +92,8 @@ struct AccessTests {
         try await terminal.run("claviger approval reject eu \(id) --key bob --yes", says: "rejected: 0 of 2")
         try await terminal.run("claviger policy delete eu tests", code: 1, says: "rejected by")
         let effects = try TestFederation.holders.flatMap {
-            try AuditReader.tail(directory: "\(federation.files($0).dataPath)/audit", limit: 1000).map(\.record.effect)
+            try AuditReader.tail(directory: "\(federation.files($0).dataPath)/audit", limit: 1000).map(
+                \.record.effectText)
         }
         #expect(effects.contains("request \(id) has 0 of 2 approvals: policy tests deleted"))
         #expect(effects.contains("rejection of request \(id) by spiffe://claviger.local/bob: delete policy tests"))

@@ -55,10 +55,10 @@ struct AlgorithmTests {
                 (ActionGroup.use.actions + [.importKey, .exportKey]).filter { !served.contains($0.rawValue) } == [])
             let exports = records.filter { $0.action == "exportKey" }
             for (outcome, effect) in [(.done, "to the public key"), (AuditOutcome(.approvalRequired), "request ")] {
-                let effects = exports.filter { $0.outcome == outcome }.map(\.effect)
+                let effects = exports.filter { $0.outcome == outcome }.map(\.effectText)
                 #expect(!effects.isEmpty && effects.allSatisfy { $0.hasPrefix(effect) && $0.contains("SHA-256") })
             }
-            let marked = records.filter { $0.effect == "used a compromised version" }
+            let marked = records.filter { $0.effectText == "used a compromised version" }
             #expect(Set(marked.map(\.action)) == ["decrypt", "reEncryptFrom", "verify"])
             let counts = try TestFederation.holders.map(federation.node).compactMap { node in
                 LoopbackProbe.text(host: node.host, port: node.metricsPort, path: "/metrics")?

@@ -80,7 +80,7 @@ struct CertificateTests {
             for connection in open { await connection.close() }
             let effects = try topology.nodes.flatMap {
                 try AuditReader.tail(directory: "\(federation.files($0.name).dataPath)/audit", limit: 10_000)
-            }.map(\.record.effect)
+            }.map(\.record.effectText)
             #expect(effects.contains("revoke \(key)") && effects.contains("unrevoke \(key)"))
         }
     }

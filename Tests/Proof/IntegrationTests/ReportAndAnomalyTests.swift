@@ -99,7 +99,7 @@ struct ReportAndAnomalyTests {
         #expect(try TextFile.read(files.logPath, limit: 1 << 24).contains("principal flagged"))
         try await eventually("the flag is in the audit log") {
             try AuditReader.tail(directory: "\(files.dataPath)/audit", limit: 10_000).map(\.record).contains {
-                $0.action == "anomaly" && $0.effect == "flagged, score 2: rate" && $0.principal.hasSuffix("/admin")
+                $0.action == "anomaly" && $0.effectText == "flagged, score 2: rate" && $0.principal.hasSuffix("/admin")
             }
         }
     }

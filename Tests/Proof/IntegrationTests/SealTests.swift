@@ -66,7 +66,7 @@ struct SealTests {
             let records = try AuditReader.tail(directory: "\(files.dataPath)/audit", limit: 5000).map(\.record)
             let done = records.filter { $0.outcome == .done && ($0.door == "control" || $0.action == "start") }
             #expect(
-                done.map { "\($0.action) \($0.effect)" } == [
+                done.map { "\($0.action) \($0.effectText)" } == [
                     "addSeal hsm", "addSeal safe", "unseal safe", "removeSeals passphrase", "proveSeals ",
                     "unseal safe", "start unsealed by safe", "start unsealed by hsm",
                 ])

@@ -104,7 +104,7 @@ struct AuditLogTests {
         log.close()
         let entries = try fixture.tail(10)
         #expect(entries.map(\.record.action) == ["encrypt", "audit.resume", "encrypt"])
-        #expect(entries[1].record.effect == "4 records were refused")
+        #expect(entries[1].record.effectText == "4 records were refused")
         #expect(try fixture.verify().isIntact)
     }
 

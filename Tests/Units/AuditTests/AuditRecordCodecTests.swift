@@ -25,7 +25,7 @@ struct AuditRecordCodecTests {
         record.latencyNanoseconds = 4
         record.freshnessMilliseconds = 0
         record.change = AuditedChange(group: 1, term: 2, index: 3)
-        record.effect = "enabled -> disabled"
+        record.effect = AuditEffect(parsing: "enabled -> disabled", action: record.action)
         return record
     }
 

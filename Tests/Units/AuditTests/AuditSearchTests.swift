@@ -12,7 +12,7 @@ struct AuditSearchTests {
         var record = AuditRecord(
             time: time, action: "disableKey", decision: .allow, outcome: outcome, node: "a", region: "r")
         record.change = index.map { AuditedChange(group: 2, term: term, index: $0) }
-        record.effect = effect
+        record.effect = AuditEffect(parsing: effect, action: record.action)
         return ExportedRecord(log: log, sequence: sequence, record: record)
     }
 
@@ -42,7 +42,7 @@ struct AuditSearchTests {
             entry("a", 1, time: 5, index: 9, outcome: AuditOutcome(.outcomeUnknown)), entry("b", 1, time: 5, index: 9),
             entry("b", 2, time: 5, index: 9, term: 0, effect: "enabled -> disabled"),
         ])
-        #expect(found.map(\.fullest.record.effect) == ["enabled -> disabled"])
+        #expect(found.map(\.fullest.record.effectText) == ["enabled -> disabled"])
         let places = #""records":[{"log":"a","sequence":1},{"log":"b","sequence":1},{"log":"b","sequence":2}]}"#
         #expect(found.first?.json.hasSuffix(places) == true)
     }
@@ -62,7 +62,7 @@ struct AuditSearchTests {
             return parts + [entry(log, 1, time: 5, index: 9, effect: "change")]
         }
         let found = try events(of: records)
-        #expect(found.map(\.fullest.record.effect) == ["change", "part 1", "part 2"])
+        #expect(found.map(\.fullest.record.effectText) == ["change", "part 1", "part 2"])
         #expect(found.map(\.records.count) == [2, 2, 2])
     }
 

@@ -24,7 +24,7 @@ private final class SignedLog {
             _ = try await log.append(records)
             let head = try advance()
             var record = AuditFixture.record(0)
-            (record.action, record.effect) = (HeadStatement.action, head.text)
+            (record.action, record.effect) = (HeadStatement.action, .node(.head(head)))
             _ = try await log.append([record])
             _ = try await log.append([AuditFixture.record(99)])
             log.closeFile(beginningWith: try archive.firstOfOpenFile())
@@ -233,7 +233,8 @@ private final class SignedLog {
         record.principal = "\u{FEFF}a\"\\\n\0\u{1B}[2J\u{202E}é😀"
         (record.action, record.source) = ("a b\n", "[::1]:7")
         record.change = AuditedChange(group: .max, term: 2, index: 3)
-        record.effect = String(repeating: "x", count: AuditRecordCodec.textLimit)
+        record.effect = AuditEffect(
+            parsing: String(repeating: "x", count: AuditRecordCodec.textLimit), action: record.action)
         let entry = ExportedRecord(log: "eu-west", sequence: 7, record: record)
         #expect((entry.json + entry.ocsf + entry.syslog).utf8.allSatisfy { (0x20..<0x7F).contains($0) })
         #expect(ExportedRecord(json: Array(entry.json.utf8)) == entry)

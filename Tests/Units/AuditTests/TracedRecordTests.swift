@@ -73,7 +73,7 @@ struct TracedRecordTests {
 
     @Test("The parts of a long text have their record's trace") func details() {
         var long = record(traced: true)
-        long.effect = String(repeating: "x", count: 2000)
+        long.effect = AuditEffect(parsing: String(repeating: "x", count: 2000), action: long.action)
         #expect(long.expanded.count > 1)
         let traces = Set(long.expanded.map(\.traceParent))
         #expect(traces == [long.traceParent])

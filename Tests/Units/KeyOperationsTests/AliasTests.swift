@@ -68,7 +68,7 @@ extension Operations {
                 let tags = (0..<12).map { KeyTag(key: "tag-\($0)", value: String(repeating: "v", count: 120)) }
                 _ = try await node.keys.setTags(tags, key: alias, idempotencyKey: [], in: node.context())
                 let records = try node.records().filter { $0.action == "tagKey" }
-                let effects = records.filter { $0.keyName == "orders" }.map(\.effect)
+                let effects = records.filter { $0.keyName == "orders" }.map(\.effectText)
                 let namesAlias = effects.contains { $0.hasPrefix("through alias current; ") }
                 #expect(namesAlias, "\(effects)")
             }

@@ -39,7 +39,7 @@ private struct Anchoring {
         return try #require(HeadStatement(text: String(decoding: anchor.statement, as: UTF8.self)))
     }
 
-    func write(_ action: String, effect: String = "") async throws {
+    func write(_ action: String, effect: AuditEffect = .empty) async throws {
         var record = AuditRecord(time: 1, action: action, decision: .allow, outcome: .done, node: node.name, region: "")
         (record.placement, record.effect) = ("eu", effect)
         _ = try await node.audit.append([record])
@@ -140,7 +140,7 @@ extension Operations {
                     if row.subject?.placement == "eu" { start.add(row.bytes) }
                 }
                 let saved = HeadStatement(placement: "eu", node: "node-1", replica: 1, log: file.log, start: start)
-                try await holder.write(HeadStatement.action, effect: saved.text)
+                try await holder.write(HeadStatement.action, effect: .node(.head(saved)))
                 try holder.archive.remove(file)
                 #expect(try await holder.head().start == start && start.count > 0)
             }

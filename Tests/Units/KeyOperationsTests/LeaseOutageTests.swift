@@ -24,7 +24,7 @@ extension Operations {
                 try await eventually("the records list all deletions") {
                     var deleted: Set<ResourceID> = []
                     for record in try site.node.records() {
-                        for change in RepeatedChange.deletions(inEffect: record.effect, kinds: .shipped) {
+                        for change in record.effect.deletions(kinds: .shipped) {
                             if case .deleteResource(let id, _) = change { deleted.insert(id) }
                         }
                     }
@@ -72,7 +72,7 @@ extension Operations {
                 #expect([revocation.revoked, revocation.awaitingRemoval] == [1, 0])
                 #expect(try await site.list().isEmpty)
                 try await eventually("the records have both steps") {
-                    let effects = try site.node.records().map(\.effect).joined()
+                    let effects = try site.node.records().map(\.effectText).joined()
                     return effects.contains("1 lease ended: revoked") && effects.contains("delete ended-lease")
                 }
             }

@@ -81,7 +81,7 @@ extension Operations {
                 #expect(key(at: node)?.versions[0].state == .destroyed)
                 #expect(node.runtime?.view.tenants[0].keys.map(\.number.rawValue) == [2])
                 for each in federation.holders { #expect(try await each.decrypt(new).plaintext == [2]) }
-                let effects = try federation.holders.flatMap { try $0.records() }.map(\.effect)
+                let effects = try federation.holders.flatMap { try $0.records() }.map(\.effectText)
                 #expect(effects.contains("version 1 destroyed at the deadline"))
                 #expect(effects.count { $0 == "epoch key 2 wiped" } == 3)
             }

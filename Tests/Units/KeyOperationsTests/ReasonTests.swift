@@ -101,7 +101,7 @@ extension Operations {
                 #expect(request.placement == federation.eu && request.approvals == 0 && request.required == 1)
                 let effect = "request \(Hexadecimal.encode(request.id)) has 0 of 1 approvals"
                 try await eventually("the refusal is recorded") {
-                    (try? node.records())?.contains { $0.effect.hasPrefix(effect) } == true
+                    (try? node.records())?.contains { $0.effectText.hasPrefix(effect) } == true
                 }
             }
         }

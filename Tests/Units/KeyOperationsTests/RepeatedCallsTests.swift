@@ -38,11 +38,11 @@ struct RepeatedCallsTests {
             if let entry { written.append(entry.record) }
         }
         #expect(written.map(\.time) == [0, 120, 240, 360, 480].map { $0 * 1_000_000_000 })
-        #expect(written.first?.effect == "")
-        #expect(written.dropFirst().first?.effect == "repeated 60 times since 1970-01-01T00:00:00.000Z")
-        #expect(written.last?.effect == "repeated 60 times since 1970-01-01T00:06:00.000Z")
+        #expect(written.first?.effectText == "")
+        #expect(written.dropFirst().first?.effectText == "repeated 60 times since 1970-01-01T00:00:00.000Z")
+        #expect(written.last?.effectText == "repeated 60 times since 1970-01-01T00:06:00.000Z")
         let rest = calls.end(all: true, now: 600 * Self.second)
-        #expect(rest.map(\.record.effect) == ["repeated 59 times since 1970-01-01T00:08:00.000Z"])
+        #expect(rest.map(\.record.effectText) == ["repeated 59 times since 1970-01-01T00:08:00.000Z"])
         #expect(rest.first?.record.time == 598_000_000_000)
         #expect(calls.end(all: true, now: 600 * Self.second).isEmpty)
     }
@@ -66,8 +66,8 @@ struct RepeatedCallsTests {
         _ = calls.take(look(at: 0, caller: "once"), now: 0)
         #expect(calls.end(now: Self.window).isEmpty)
         let ended = calls.end(now: 2 * Self.window)
-        #expect(ended.map(\.record.effect) == ["repeated 2 times since 1970-01-01T00:00:00.000Z"])
-        #expect(calls.take(look(at: 300), now: 300 * Self.second)?.record.effect == "", "a new series")
+        #expect(ended.map(\.record.effectText) == ["repeated 2 times since 1970-01-01T00:00:00.000Z"])
+        #expect(calls.take(look(at: 300), now: 300 * Self.second)?.record.effectText == "", "a new series")
     }
 
     @Test("What could not be written is owed by the next call, and no answered one is forgotten")
@@ -76,13 +76,13 @@ struct RepeatedCallsTests {
         let first = try written(0, &calls)
         calls.putBack(first)
         let second = try written(1, &calls)
-        #expect(second.record.effect == "")
+        #expect(second.record.effectText == "")
         for time in 2..<12 { #expect(calls.take(look(at: time), now: UInt64(time) * Self.second) == nil) }
         let summary = try written(200, &calls)
-        #expect(summary.record.effect == "repeated 11 times since 1970-01-01T00:00:01.000Z")
+        #expect(summary.record.effectText == "repeated 11 times since 1970-01-01T00:00:01.000Z")
         calls.putBack(summary)
         let again = try written(201, &calls)
-        #expect(again.record.effect == "repeated 11 times since 1970-01-01T00:00:01.000Z")
+        #expect(again.record.effectText == "repeated 11 times since 1970-01-01T00:00:01.000Z")
         _ = calls.take(look(at: 202), now: 202 * Self.second)
         let last = try #require(calls.end(all: true, now: 203 * Self.second).first)
         calls.putBack(last, isAnswered: true)
@@ -141,7 +141,7 @@ extension Operations {
                 let recorder = Task { await node.core.recorder.recordRepeats() }
                 recorder.cancel()
                 await recorder.value
-                let effects = try node.records().filter { $0.action == "describeKey" }.map(\.effect)
+                let effects = try node.records().filter { $0.action == "describeKey" }.map(\.effectText)
                 #expect(effects.count == 2)
                 #expect(effects.last?.hasPrefix("repeated 4 times since ") == true)
             }

@@ -118,7 +118,7 @@ extension Operations {
                 }
                 #expect(node.runtime?.view.tenant(acme)?.keys.map(\.number.rawValue) == [2])
                 for holder in federation.holders { try await expectSecret(with: dataKey, at: holder) }
-                let effects = try federation.holders[1].records().map(\.effect)
+                let effects = try federation.holders[1].records().map(\.effectText)
                 #expect(effects.contains { $0.hasPrefix("resource change: ; put 1001 acme/s, body with SHA-256 ") })
             }
         }

@@ -70,7 +70,7 @@ import UnaryGRPC
         let refused = reasons.count { $0 == "quotaExceeded" }
         #expect(refused > 20)
         let records = try AuditReader.tail(directory: node.auditDirectory, limit: 100).map(\.record)
-        #expect(records.count { $0.effect == "refused by the tenant's limit of 1 calls a second" } == refused)
+        #expect(records.count { $0.effectText == "refused by the tenant's limit of 1 calls a second" } == refused)
         #expect(node.core.placements.all.first?.throttled == [.tenant: UInt64(refused)])
         for use in [dataKey, random, { await failure { try await client.encrypt(request()) } }] {
             // A token may have come in the meantime.

@@ -125,7 +125,7 @@ final class AuditCommitter {
         var record = AuditRecord(
             time: Timestamp.now().nanoseconds, action: "audit.resume", decision: .allow, outcome: .done,
             node: configuration.node, region: configuration.region)
-        record.effect = "\(refused) records were refused"
+        record.effect = .node(.resumed(refusedRecords: refused))
         failure = nil
         var rows = AuditRows(after: store.head, capacity: 1)
         rows.append(record)

@@ -52,7 +52,7 @@ extension ExportedRecord {
             "type_uid": JSONText(600_300 + activity.rawValue),
             "time": JSONText(record.time / 1_000_000), "severity_id": JSONText(isDone ? 1 : 2),
             "status_id": JSONText(status), "status_code": JSONText(record.outcome.rawValue),
-            "message": JSONText(unlessEmpty: record.effect), "metadata": metadata, "api": api, "actor": actor,
+            "message": JSONText(unlessEmpty: record.effectText), "metadata": metadata, "api": api, "actor": actor,
             "src_endpoint": sourceEndpoint, "dst_endpoint": destination, "resources": resources, "unmapped": unmapped,
         ]
         return event.text

@@ -38,7 +38,7 @@ package struct ExportedRecord: Hashable, Sendable {
             "authentication": JSONText(record.authentication), "source": JSONText(record.source),
             "door": JSONText(record.door), "requestID": JSONText(record.requestID), "traceparent": traceParent,
             "decision": JSONText(record.decision.word), "rules": JSONText(record.rules.map { JSONText($0) }),
-            "outcome": JSONText(record.outcome.rawValue), "effect": JSONText(record.effect),
+            "outcome": JSONText(record.outcome.rawValue), "effect": JSONText(record.effectText),
             "change": record.change?.json, "contextDigest": JSONText(Hexadecimal.encode(record.contextDigest)),
             "bytesIn": JSONText(record.bytesIn), "bytesOut": JSONText(record.bytesOut),
             "latencyNanoseconds": JSONText(record.latencyNanoseconds),
@@ -104,7 +104,7 @@ private struct Line: Decodable {
         record.traceParent = traceparent.flatMap { TraceParent($0) }
         record.keyVersion = keyVersion
         record.rules = rules
-        record.effect = effect
+        record.effectText = effect
         record.contextDigest = digest
         record.bytesIn = bytesIn
         record.bytesOut = bytesOut

@@ -1,6 +1,8 @@
 import KeyModel
 
 /// The activities of OCSF's class API Activity, by their `activity_id`.
+///
+/// No switch in this file has a default, so that a new action or effect does not compile until it has an activity.
 enum OCSFActivity: Int {
     case create = 1
     case read = 2
@@ -12,13 +14,12 @@ enum OCSFActivity: Int {
     /// An action names the permission that a call needed. Where one permission covers several kinds of call, only the
     /// record's effect tells them apart.
     init(of record: AuditRecord) {
-        if Self.isDeletion(record) {
-            self = .delete
-        } else if Self.changesNothing(record) {
-            self = .read
-        } else {
-            self.init(verb: String(record.action.prefix { $0.isLowercase }))
-        }
+        let action = Action(rawValue: record.action)
+        let effect = record.effect
+        var usual = action.map(Self.init(usualOf:)) ?? Self(ofNodeAction: record.action)
+        // The record of a cluster needs this permission, and destroys nothing.
+        if action == .scheduleDestruction, effect.resourceSummary != nil { usual = .update }
+        self = Self.told(by: effect, insteadOf: usual) ?? usual
     }
 
     /// Nil for `other`, where the schema wants the source's own word.
@@ -32,57 +33,168 @@ enum OCSFActivity: Int {
         }
     }
 
-    private init(verb: String) {
-        switch verb {
-        case "create", "import", "add", "restore": self = .create
-        case "describe", "list", "get", "read", "explain", "export": self = .read
-        case "rotate", "disable", "enable", "tag", "put", "set", "apply", "manage", "deactivate", "compromise",
-            "schedule", "cancel", "transfer", "approve", "recover", "update", "configure", "delete":
+    // MARK: Actions
+
+    private init(usualOf action: Action) {
+        switch action {
+        case .createKey, .importKey, .createGrant, .createBackup, .restoreBackup, .createReport, .createSecret,
+            .createSecretId, .createLease:
+            self = .create
+        case .describeKey, .listKeys, .getPolicy, .explainPolicy, .readCluster, .getPublicKey, .exportKey, .releaseKey,
+            .getKeyUsage, .describeEpochs, .listGrants, .listLimits, .listApprovals, .describeBackups, .readAudit,
+            .readSecret, .describeSecret, .listSecrets, .listLeases:
+            self = .read
+        case .rotateKey, .disableKey, .enableKey, .tagKey, .putPolicy, .applyTopology, .manageNodes,
+            .transferLeadership, .deactivateKey, .compromiseKey, .setKeyFloor, .setRotation, .cancelDestruction,
+            .manageEpochs, .setLimit, .setApprovers, .approve, .manageBackups, .recoverPlacement, .manageCredentials,
+            .updateSecret, .configureSecret, .manageMounts, .scheduleSecret, .manageSecretRules, .setCachePolicy:
             self = .update
-        case "destroy", "revoke", "prune", "remove": self = .delete
-        default: self = .other
-        }
-    }
-
-    /// Whether the record is known as a deletion by the last words of its effect, so that no note may follow them.
-    static func isDeletionByLastWords(_ record: AuditRecord) -> Bool {
-        ["putPolicy", "setLimit", "manageEpochs", "applyTopology", "manageBackups"].contains(record.action)
-            && isDeletion(record)
-    }
-
-    private static func isDeletion(_ record: AuditRecord) -> Bool {
-        let effect = record.effect
-        let words = effect.split(separator: " ")
-        if effect.hasPrefix(ResourceChange.effectPrefix) {
-            let notes = effect.split(separator: ";").dropFirst()
-            return notes.contains { $0.hasPrefix(" delete ") } && !notes.contains { $0.hasPrefix(" put ") }
-        }
-        switch record.action {
         // Only the record of the scheduling names who asked: at the deadline a node destroys the version by itself.
-        case "scheduleDestruction", "audit.prune": return true
-        // "policy deleted" is the effect of storing a policy of that name.
-        case "putPolicy": return words.last == "deleted" && words.dropLast(2).last == "policy"
-        // The same action undeletes, which is an update.
-        case "deleteSecret": return words.first != "undeleted"
-        case "setLimit": return words.last == "removed"
-        case "manageEpochs": return words.last == "wiped"
-        case "manageNodes": return words.first == "revoke" || effect == "replica and epoch keys wiped"
-        case "applyTopology": return words.dropLast().suffix(3) == ["removal", "of", "node"]
-        case "manageBackups":
-            let removesDestination = words.last == "removed" && words.dropLast().suffix(2) != ["is", "under"]
-            let wipesShare = words.dropLast().suffix(2) == ["wiped", "by"]
-            return removesDestination || wipesShare
-        default: return false
+        case .scheduleDestruction, .destroyKey, .revokeGrant, .pruneAudit, .deleteSecret, .destroySecret,
+            .revokePublication, .revokeLease:
+            self = .delete
+        case .encrypt, .decrypt, .sign, .verify, .generateMac, .verifyMac, .deriveSharedSecret, .encapsulate,
+            .decapsulate, .generateDataKey, .generateDataKeyWithoutPlaintext, .generateDataKeyPair,
+            .generateDataKeyPairWithoutPlaintext, .generateRandom, .reEncryptFrom, .reEncryptTo, .asymmetricEncrypt,
+            .asymmetricDecrypt, .login, .useToken, .publishKey, .subscribeKey, .pullKeys, .serveDatabase:
+            self = .other
         }
     }
 
-    private static func changesNothing(_ record: AuditRecord) -> Bool {
-        switch record.action {
-        case "applyTopology", "manageNodes": record.effect == "rehearsal"
-        case "setKeyFloor": record.effect.hasSuffix(", dry run")
-        case "manageMounts": record.effect == "mounts listed"
-        case "createReport": record.effect == "public keys"
-        default: false
+    /// For the actions that no policy decides, and for those of a later release.
+    private init(ofNodeAction action: String) {
+        let changes: [String: OCSFActivity] = [
+            "addSeal": .create, "rotateRootKey": .update, "removeSeals": .delete, "audit.prune": .delete,
+        ]
+        self = changes[action] ?? .other
+    }
+
+    // MARK: Effects
+
+    /// Nil if the effect leaves it to the action. In a series, the first clause that tells an activity decides.
+    private static func told(by effect: AuditEffect, insteadOf usual: OCSFActivity) -> OCSFActivity? {
+        switch effect {
+        case .empty, .unparsed, .use: nil
+        case .series where effect.onlyDeletesResources: .delete
+        case .series(let clauses): clauses.lazy.compactMap { told(by: $0, insteadOf: usual) }.first
+        case .read: .read
+        case .key(let effect): told(by: effect)
+        case .partner(let effect): told(by: effect)
+        case .secret(let effect): told(by: effect)
+        case .resource(let effect): told(by: effect)
+        case .access(let effect): told(by: effect)
+        case .epoch(let effect): told(by: effect)
+        case .backup(let effect): told(by: effect)
+        case .restore(let effect): told(by: effect)
+        case .federation(let effect): told(by: effect)
+        case .node(let effect): told(by: effect)
+        case .call(let effect): told(by: effect, insteadOf: usual)
+        }
+    }
+
+    private static func told(by effect: CallEffect, insteadOf usual: OCSFActivity) -> OCSFActivity? {
+        switch effect {
+        case .dryRun: usual == .other ? .other : .read
+        case .retry, .through, .throttled, .refused, .batchRefused, .repeated, .reason, .awaiting, .approved,
+            .approvalUnknown, .generationAndApprovalUnknown, .notesLeftOut, .cut:
+            nil
+        }
+    }
+
+    private static func told(by effect: KeyEffect) -> OCSFActivity? {
+        switch effect {
+        case .floorMoved(_, _, let isDryRun): isDryRun ? .read : nil
+        case .created, .createdForEncryption, .existsAlready, .receivedInTheClear, .named, .versionImported,
+            .materialPresent, .versionsFromVault, .settingsFromVault, .expires, .exported, .versionAdded, .rotatedBy,
+            .rotatedAfterRevocation, .awaitsActivation, .versionActivated, .versionActivatedLater, .activated,
+            .versionsChanged, .disabled, .trimmed, .deleted, .destructionAfter, .destructionAfterMilliseconds,
+            .evenIfUsed, .evenIfCached, .overridesClusters, .floor, .minimumEncryptionVersion, .allowsDeletion,
+            .rotationAge, .rotationPolicy, .cachePolicy, .inherited, .tags, .tagsSet, .tagsRemoved, .attributes, .alias,
+            .aliasMovedAway:
+            nil
+        }
+    }
+
+    private static func told(by effect: PartnerEffect) -> OCSFActivity? {
+        switch effect {
+        case .publication, .actions, .lease, .notAwaited, .wipeAttested, .pulledBy, .delivered, .leaseGranted,
+            .confirmed, .versionsDeclaredWiped, .copyDeclaredWiped, .subscribed, .subscriptionRemoved,
+            .removalNotReported, .pulledFrom, .statusAtOwner, .keyAtOwner, .received, .wipeRecordedByOwner,
+            .copyWipedAfterLease:
+            nil
+        }
+    }
+
+    private static func told(by effect: SecretEffect) -> OCSFActivity? {
+        switch effect {
+        case .undeleted: .update
+        case .patched, .imported, .importedAsDestroyed, .settingsImported, .generated, .generatedOnSchedule,
+            .configured, .deleted, .destroyed, .absent:
+            nil
+        }
+    }
+
+    /// Deletions count only if no put stands beside them, which one clause does not tell.
+    private static func told(by effect: ResourceEffect) -> OCSFActivity? {
+        switch effect {
+        case .changed, .put, .deleted, .cutShort, .noMountToRemove, .noLeaseToRevoke, .noWorkToConfirm: nil
+        }
+    }
+
+    private static func told(by effect: AccessEffect) -> OCSFActivity? {
+        switch effect {
+        case .policyDeleted, .limitRemoved: .delete
+        case .policyStored, .policyRestored, .policyText, .policyGeneration, .ruleAdopted, .maximumStaleness,
+            .servesPlaintext, .grantCreated, .grantRevoked, .grantEnds, .grantLabel, .grantDelegated, .grantContext,
+            .limitSet, .approversSet, .fingerprint, .vote, .login:
+            nil
+        }
+    }
+
+    private static func told(by effect: EpochEffect) -> OCSFActivity? {
+        switch effect {
+        case .keyWiped: .delete
+        case .turnover, .configured, .diskAttested: nil
+        }
+    }
+
+    private static func told(by effect: BackupEffect) -> OCSFActivity? {
+        switch effect {
+        case .destinationRemoved, .shareWiped: .delete
+        case .begun, .finished, .expected, .custodiansSet, .destinationSet, .sharesReported, .sharesMissing: nil
+        }
+    }
+
+    private static func told(by effect: RestoreEffect) -> OCSFActivity? {
+        switch effect {
+        case .begun(_, _, let isRehearsal), .partBegun(_, _, let isRehearsal), .finished(_, _, let isRehearsal):
+            isRehearsal ? .read : nil
+        case .recovery(let recovery): recovery.stage == .planned ? .read : nil
+        case .adoptionPlanned: .read
+        case .begunWithCutList, .rowsGivenUp, .chunk, .olderDisksTurnedAway, .abandoned, .withLaterChanges,
+            .versionsAdded, .versionsAddedWithCutList, .closedForRedo, .repeated, .repeatedInPart, .redoEnded, .opened,
+            .adopted:
+            nil
+        }
+    }
+
+    private static func told(by effect: FederationEffect) -> OCSFActivity? {
+        switch effect {
+        case .rehearsal: .read
+        case .nodeRemoved, .revoked, .replicaWiped, .fencedReplicaRemoved: .delete
+        case .topologyApplied, .topologyText, .plan, .nodeReadmitted, .upgraded, .leadershipTransferred, .draining,
+            .isolated, .backInService, .unrevoked, .silencePrepared, .silenceBegun, .silentAlready, .silenceEnded,
+            .wasNotSilent:
+            nil
+        }
+    }
+
+    private static func told(by effect: NodeEffect) -> OCSFActivity? {
+        switch effect {
+        case .reportBegun, .drillReported: .create
+        case .head, .detail, .gap, .unreadableChange, .resumed, .pruned, .nothingPruned, .earlyPrune, .unsealed, .seals,
+            .sealRewrapped, .sealKeyRenamed, .anomaly, .authenticationsRefused:
+            nil
         }
     }
 }

@@ -112,7 +112,9 @@ package struct HeadStatement: Hashable, Sendable {
 
     /// The statement that a record keeps; nil for other records.
     package init?(keptIn stored: StoredRecord) {
-        guard stored.subject?.action == Self.action, let record = stored.record else { return nil }
-        self.init(text: record.effect)
+        guard stored.subject?.action == Self.action, case .node(.head(let statement))? = stored.record?.effect else {
+            return nil
+        }
+        self = statement
     }
 }

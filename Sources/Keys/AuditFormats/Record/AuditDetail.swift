@@ -19,7 +19,7 @@ package struct AuditDetail: Hashable, Sendable {
     package static func labelOfPolicyText(digest: String) -> String { "policy text \(digest)" }
 
     /// The effect of each part: `LABEL, part 1 of 3: TEXT`.
-    package var effects: [String] {
+    package var effects: [AuditEffect] {
         var parts: [String] = []
         var rest = Array(text.utf8)[...]
         repeat {
@@ -27,32 +27,31 @@ package struct AuditDetail: Hashable, Sendable {
             parts.append(String(decoding: part, as: UTF8.self))
             rest = rest.dropFirst(part.count)
         } while !rest.isEmpty
-        return parts.enumerated().map { "\(label), part \($0.offset + 1) of \(parts.count): \($0.element)" }
+        return parts.enumerated().map { place, part in
+            .node(.detail(label: label, part: place + 1, of: parts.count, text: part))
+        }
     }
 }
 
 /// Joins the parts of one detail, from the records of one log in their order.
 package struct AuditDetailAssembler: Sendable {
-    private let start: [UInt8]
+    private let label: String
     private var bytes: [UInt8] = []
     private var nextPart = 1
 
-    package init(label: String) { start = Array("\(label), part ".utf8) }
+    package init(label: String) { self.label = label }
 
     /// Returns the text in UTF-8 when this record is the last of an unbroken series of parts.
     package mutating func add(_ record: AuditRecord) -> [UInt8]? {
-        guard record.action == AuditDetail.action, record.effect.utf8.starts(with: start) else { return nil }
-        let rest = Array(record.effect.utf8.dropFirst(start.count))
-        let fields = rest.split(separator: UInt8(ascii: " "), maxSplits: 3, omittingEmptySubsequences: false)
-        guard fields.count == 4, let part = Int(String(decoding: fields[0], as: UTF8.self)),
-            let count = Int(String(decoding: fields[2].dropLast(), as: UTF8.self))
+        guard record.action == AuditDetail.action,
+            case .node(.detail(label, let part, let count, let text)) = record.effect
         else { return nil }
         if part == 1 {
             bytes = []
             nextPart = 1
         }
         guard part == nextPart else { return nil }
-        bytes += fields[3]
+        bytes += text.utf8
         nextPart += 1
         return part == count ? bytes : nil
     }

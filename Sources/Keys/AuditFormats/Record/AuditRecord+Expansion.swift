@@ -2,32 +2,33 @@ import KeyModel
 
 /// Turns a record with notes, details or a long effect into records of the one format that all releases read.
 extension AuditRecord {
-    /// Ends an effect whose whole text follows as the detail `effect`.
-    private static let continuedMark = " [continued in audit.detail]"
     /// The most bytes of an effect that details carry. No change that a node accepts has more.
     private static let longestEffect = 256 * 1024
     /// The actions whose effect can end with the caller's own words.
     private static let actionsWithReason: Set<String> = [
         "deactivateKey", "compromiseKey", "scheduleDestruction", "cancelDestruction", "destroyKey",
     ]
+    /// The actions among whose records an exporter of 0.2 knows a deletion by the last words of its effect.
+    private static let actionsWithDeletion: Set<String> = [
+        "putPolicy", "setLimit", "manageEpochs", "applyTopology", "manageBackups",
+    ]
 
     /// Whether the codec alone would lose something of the record.
     package var needsExpansion: Bool {
-        !notes.isEmpty || !details.isEmpty || effect.utf8.count > AuditRecordCodec.textLimit
+        !notes.isEmpty || !details.isEmpty || effectText.utf8.count > AuditRecordCodec.textLimit
             || rules.count > AuditRecordCodec.ruleLimit
     }
 
     /// The effect with the notes, separated by semicolons.
     package var effectWithNotes: String {
-        guard !notes.isEmpty else { return effect }
-        var parts = [effect] + notes
-        if Self.actionsWithReason.contains(action), let start = startOfReason {
+        guard !notes.isEmpty else { return effectText }
+        let noted = AuditEffect(notes).text
+        if Self.actionsWithReason.contains(action), let (start, reason) = effect.splitAtReason {
             // The caller's words stay last, so that they cannot pass for a note.
-            parts = [String(effect[..<start].dropLast(2))] + notes + [String(effect[start...])]
-        } else if OCSFActivity.isDeletionByLastWords(self) {
-            parts = notes + [effect]
+            return Self.joined([start.text, noted, reason.text])
         }
-        return parts.filter { !$0.isEmpty }.joined(separator: "; ")
+        let notesComeFirst = Self.actionsWithDeletion.contains(action) && effect.endsWithDeletion
+        return Self.joined(notesComeFirst ? [noted, effectText] : [effectText, noted])
     }
 
     /// The record as it is stored, followed by the parts of its details. A refused call has changed nothing, so it gets
@@ -35,17 +36,17 @@ extension AuditRecord {
     package var expanded: [AuditRecord] {
         guard needsExpansion else { return [self] }
         var main = self
-        main.effect = effectWithNotes
+        main.effectText = effectWithNotes
         main.notes = []
         main.details = []
         let mayHaveHappened = outcome == .done || outcome == AuditOutcome(.outcomeUnknown)
         var following = mayHaveHappened ? details : []
-        if main.effect.utf8.count > AuditRecordCodec.textLimit {
+        if main.effectText.utf8.count > AuditRecordCodec.textLimit {
             if mayHaveHappened {
-                let whole = Self.shortened(main.effect, to: Self.longestEffect)
+                let whole = Self.shortened(main.effectText, to: Self.longestEffect)
                 following.insert(AuditDetail("effect", text: whole), at: 0)
             }
-            main.effect = Self.shortened(main.effect, mark: mayHaveHappened ? Self.continuedMark : nil)
+            main.effectText = Self.shortened(main.effectText, continues: mayHaveHappened)
         }
         if rules.count > AuditRecordCodec.ruleLimit {
             let further = rules.count - AuditRecordCodec.ruleLimit
@@ -55,24 +56,19 @@ extension AuditRecord {
         return [main] + following.flatMap(\.effects).map(main.detailRecord)
     }
 
-    /// The text, or its start and a mark where it has more than `limit` bytes. The default mark has the full length.
-    package static func shortened(_ text: String, to limit: Int = AuditRecordCodec.textLimit, mark: String? = nil)
+    /// The text, or its start and the mark of a cut where it has more than `limit` bytes. `continues` says that a
+    /// detail has the whole text.
+    package static func shortened(_ text: String, to limit: Int = AuditRecordCodec.textLimit, continues: Bool = false)
         -> String
     {
         guard text.utf8.count > limit else { return text }
-        let mark = mark ?? " [cut; \(text.utf8.count) bytes in all]"
+        let mark = CallEffect.cut(continues ? .continued : .dropped(bytesInAll: text.utf8.count)).text
         let start = Array(text.utf8)[...].prefix(wholeScalarsWithin: limit - mark.utf8.count)
         return String(decoding: start, as: UTF8.self) + mark
     }
 
-    private var startOfReason: String.Index? {
-        // As bytes, since a reason that begins with a combining mark joins the space to another character.
-        let bytes = effect.utf8
-        return bytes.indices.first { bytes[$0...].starts(with: "reason: ".utf8) }
-    }
-
     /// A part names no log entry, because readers take every record that names one for a write.
-    private func detailRecord(effect: String) -> AuditRecord {
+    private func detailRecord(effect: AuditEffect) -> AuditRecord {
         var part = self
         part.action = AuditDetail.action
         part.effect = effect
@@ -81,5 +77,32 @@ extension AuditRecord {
         part.bytesIn = 0
         part.bytesOut = 0
         return part
+    }
+}
+
+extension AuditEffect {
+    /// The clauses before the caller's reason, and those from there on. Nil without a reason.
+    fileprivate var splitAtReason: (start: AuditEffect, reason: AuditEffect)? {
+        let place = clauses.firstIndex { clause in
+            guard case .call(.reason) = clause else { return false }
+            return true
+        }
+        guard let place else { return nil }
+        var start = Array(clauses[..<place])
+        if case .call(.awaiting(let wait, _))? = start.last {
+            start[place - 1] = .call(.awaiting(wait, leadsIn: false))
+        }
+        return (AuditEffect(start), AuditEffect(Array(clauses[place...])))
+    }
+
+    /// Whether notes stand before this effect. The list is part of the stored format, so no new effect joins it.
+    fileprivate var endsWithDeletion: Bool {
+        guard resourceSummary == nil else { return onlyDeletesResources }
+        return switch clauses.last {
+        case .access(.policyDeleted)?, .access(.limitRemoved)?, .epoch(.keyWiped)?, .federation(.nodeRemoved)?,
+            .backup(.destinationRemoved)?, .backup(.shareWiped)?:
+            true
+        default: false
+        }
     }
 }

@@ -82,11 +82,10 @@ package struct AuditRecord: Hashable, Sendable {
     package var region: String
     /// Set for writes only.
     package var change: AuditedChange?
-    /// The state before and after, in a few words such as `enabled -> disabled`. `repeated 42 times since TIME` where
-    /// the record stands for so many equal calls.
-    package var effect = ""
+    /// The sentence that is stored for `effect`. It is for showing: a program that needs its meaning reads `effect`.
+    package internal(set) var effectText = ""
     /// Further facts of a change, which `expanded` adds to the effect. Empty in a record that was read.
-    package var notes: [String] = []
+    package var notes: [AuditEffect] = []
     /// Texts that `expanded` puts into records of their own. Empty in a record that was read.
     package var details: [AuditDetail] = []
 
@@ -100,5 +99,27 @@ package struct AuditRecord: Hashable, Sendable {
         self.outcome = outcome
         self.node = node
         self.region = region
+    }
+
+    /// What the call has done. The record keeps the text, so that its bytes stay the same whoever has written it, and
+    /// parses that text whenever this is read.
+    package var effect: AuditEffect {
+        get { AuditEffect(parsing: effectText, action: action) }
+        set { effectText = newValue.text }
+    }
+
+    /// Adds clauses to the end of the effect.
+    package mutating func append(_ effect: AuditEffect) { effectText = Self.joined([effectText, effect.text]) }
+
+    /// Says before the effect that the call has only been checked.
+    package mutating func markAsDryRun() { effectText = Self.joined([CallEffect.dryRun.text, effectText]) }
+
+    /// Says before the effect which approvals the refused call waits for.
+    package mutating func markAsWaiting(_ wait: AuditEffect) {
+        effectText = effectText.isEmpty ? wait.text : "\(wait.text): \(effectText)"
+    }
+
+    static func joined(_ texts: [String]) -> String {
+        texts.filter { !$0.isEmpty }.joined(separator: AuditEffect.separator)
     }
 }

@@ -58,7 +58,7 @@ package enum AuditRecordCodec {
             bytes.append(bigEndian: change.term)
             bytes.append(bigEndian: change.index)
         }
-        bytes.append(text: record.effect)
+        bytes.append(text: record.effectText)
     }
 
     /// The record and sequence in canonical bytes. Nil where they are not what `encode` makes.
@@ -105,7 +105,7 @@ package enum AuditRecordCodec {
                 group: try reader.number(UInt64.self), term: try reader.number(UInt64.self),
                 index: try reader.number(UInt64.self))
         }
-        record.effect = try reader.text()
+        record.effectText = try reader.text()
         return record
     }
 }

@@ -16,7 +16,7 @@ package struct AuditEvent: Sendable {
             time = record.time
             group = record.change?.group ?? 0
             index = record.change?.index ?? 0
-            let part = record.isDetail ? record.effect : ""
+            let part = record.isDetail ? record.effectText : ""
             call = [record.action, record.resource, record.principal, record.requestID, record.node, part]
         }
     }
@@ -28,7 +28,7 @@ package struct AuditEvent: Sendable {
 
     /// The record that tells most.
     package var fullest: ExportedRecord {
-        let rank = { (entry: ExportedRecord) in (entry.record.fullness, entry.record.effect.utf8.count) }
+        let rank = { (entry: ExportedRecord) in (entry.record.fullness, entry.record.effectText.utf8.count) }
         return records.max { rank($0) < rank($1) } ?? records[0]
     }
 
@@ -70,7 +70,7 @@ extension AuditRecord {
     fileprivate var fullness: Int {
         if lacksOutcome { return 0 }
         if isFromEntry { return 2 }
-        return effect.isEmpty ? 1 : 3
+        return effectText.isEmpty ? 1 : 3
     }
 }
 

@@ -110,7 +110,7 @@ final class AWSRequest: IncomingCall {
 
     func callerContext() -> RequestContext { context }
 
-    func refusedCall(effect: String) -> RefusedCall? {
-        RefusedCall(operation.action, subject: runtime.name.rawValue, effect: effect)
+    func refusedCall() -> RefusedCall? {
+        RefusedCall(operation.action, subject: runtime.name.rawValue)
     }
 }

@@ -154,7 +154,7 @@ package enum AuditFormat: String, CaseIterable, ExpressibleByArgument {
         var words = fields.map { $0.unlessEmpty ?? "-" }
         // The effect stays last, because it may end with the caller's own words.
         if let traceParent = record.traceParent { words.append("trace:\(traceParent.traceID)") }
-        if !record.effect.isEmpty { words.append(record.effect) }
+        if !record.effectText.isEmpty { words.append(record.effectText) }
         return PrintableText.escaped(words.joined(separator: "  "))
     }
 

@@ -68,11 +68,11 @@ struct ApprovalHistory: Encodable {
         request.newestFirst = true
         var count = 0
         try await source.read(request, by: client) { page in
-            for record in page.map(\.record) where record.effect.contains("request ") {
+            for record in page.map(\.record) where record.effectText.contains("request ") {
                 records.insert(
                     Record(
                         time: record.time / 1_000_000, principal: record.principal, action: record.action,
-                        resource: record.resource, outcome: record.outcome.rawValue, effect: record.effect))
+                        resource: record.resource, outcome: record.outcome.rawValue, effect: record.effectText))
                 count += 1
             }
             return count < Self.limit

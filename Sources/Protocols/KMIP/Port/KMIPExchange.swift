@@ -119,7 +119,7 @@ private final class Item: IncomingCall {
 
     func callerContext() -> RequestContext { context }
 
-    func refusedCall(effect: String) -> RefusedCall? {
-        action.map { RefusedCall($0, subject: placement.rawValue, effect: effect) }
+    func refusedCall() -> RefusedCall? {
+        action.map { RefusedCall($0, subject: placement.rawValue) }
     }
 }

@@ -1,3 +1,4 @@
+import AuditFormats
 import ClientAPI
 import DequeModule
 import FoundationEssentials
@@ -173,7 +174,7 @@ package final class CryptoHandler: UnaryService {
     private func shed<Item>(_ job: Job<Item>, with error: KMSError) {
         let recorded = job.results.count - job.retries.count
         guard recorded > 0 else { return job.call.fail(error.grpcStatus) }
-        let effect = "\(job.method.rawValue) refused after \(recorded) items, whose results were not sent"
+        let effect = AuditEffect.call(.batchRefused(operation: job.method.rawValue, afterItems: recorded))
         fail(job.call, with: error, in: job.context, effect: effect)
     }
 
@@ -224,7 +225,8 @@ package final class CryptoHandler: UnaryService {
     }
 
     /// Fails a whole call, when the audit log has that.
-    private func fail(_ call: UnaryCall, with error: KMSError, in context: RequestContext?, effect: String? = nil) {
+    private func fail(_ call: UnaryCall, with error: KMSError, in context: RequestContext?, effect: AuditEffect? = nil)
+    {
         runner.fail(call, as: operations[call.methodIndex], with: error, in: context, effect: effect) {
             call.fail($0.grpcStatus)
         }

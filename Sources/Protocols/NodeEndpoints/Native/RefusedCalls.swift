@@ -110,10 +110,10 @@ extension UnaryCall {
                 + "and describe keys")
     }
 
-    package func refusedCall(effect: String) -> RefusedCall? {
+    package func refusedCall() -> RefusedCall? {
         guard let recorded = RecordedMethod.all[methodName(inPath: method)] else { return nil }
         let subject = Self.subject(recorded.subject, of: Array(message.readableBytesView))
-        return RefusedCall(recorded.action, subject: subject, effect: effect)
+        return RefusedCall(recorded.action, subject: subject)
     }
 
     /// Empty where the request cannot be decoded.

@@ -122,7 +122,7 @@ extension VaultCall {
     func listLoginMethods() async throws -> VaultReply {
         let caller = try caller()
         try await core.serve(.manageMounts, in: context) { call in
-            call.record.effect = "list login methods"
+            call.record.effect = .read(.listed(.loginMethods))
             _ = try await core.admit(to: .tenant(caller.placement, caller.tenant), call: &call)
         }
         return VaultReply(.repeatedData(try loginMethods()))

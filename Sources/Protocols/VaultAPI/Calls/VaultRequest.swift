@@ -152,9 +152,9 @@ final class VaultRequest: IncomingCall {
     func callerContext() -> RequestContext { context }
 
     /// Anybody can send anonymous requests, so their refusals leave no record each.
-    func refusedCall(effect: String) -> RefusedCall? {
+    func refusedCall() -> RefusedCall? {
         guard let caller, let action = match.route.action else { return nil }
-        return RefusedCall(action, subject: caller.namespace, effect: effect)
+        return RefusedCall(action, subject: caller.namespace)
     }
 }
 

@@ -59,7 +59,7 @@ package struct BindingService: Sendable {
     {
         try await core.serve(.getPolicy, in: context) { call in
             let runtime = try await core.admitToPlacement(placement, call: &call)
-            call.record.effect = "list of KMIP bindings"
+            call.record.effect = .read(.listed(.kmipBindings))
             guard token.isEmpty || TenantPrincipal.isName(token) else {
                 throw KMSError(.invalidRequest, "the page token is malformed")
             }
@@ -91,7 +91,7 @@ package struct BindingService: Sendable {
                 if try Self.isInForce(present, named: name, in: &transaction) {
                     try transaction.delete(CallerRow.self, tenant: nil, name: present.subject)
                 }
-                transaction.summary = "KMIP caller \(name) unbound"
+                transaction.summary = .named(.kmipCallerUnbound, name)
             }.token
         }
     }
@@ -108,7 +108,7 @@ package struct BindingService: Sendable {
         let present = try transaction.read(KMIPBinding.self, tenant: nil, name: name)?.value
         if let present, try Self.isInForce(present, named: name, in: &transaction) {
             guard Self.terms(of: present) != Self.terms(of: wanted) else {
-                transaction.summary = "KMIP caller \(name) was bound already"
+                transaction.summary = .named(.kmipCallerPresent, name)
                 return
             }
             guard replaces else {
@@ -124,7 +124,9 @@ package struct BindingService: Sendable {
         }
         try transaction.put(wanted, tenant: nil, name: name)
         try transaction.put(CallerRow(binding: name), tenant: nil, name: wanted.subject)
-        transaction.summary = "KMIP caller \(name) bound for \(Self.terms(of: wanted))"
+        transaction.summary = .kmipCallerBound(
+            name, subject: wanted.subject, tenant: wanted.tenant.rawValue, isReleasable: wanted.isReleasable,
+            jurisdictions: wanted.jurisdictions)
     }
 
     private static func isInForce(
@@ -160,7 +162,7 @@ package struct BindingService: Sendable {
         }
     }
 
-    /// All of a binding but its issuer, for records and messages.
+    /// All of a binding but its issuer, for comparisons and messages.
     private static func terms(of binding: KMIPBinding) -> String {
         let place = binding.jurisdictions.isEmpty ? "" : ", in \(binding.jurisdictions.joined(separator: " and "))"
         let release = binding.isReleasable ? "releasable" : "not releasable"

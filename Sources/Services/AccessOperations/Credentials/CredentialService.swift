@@ -43,7 +43,7 @@ package struct CredentialService: Sendable {
                     CredentialRow(issuer: context.principal), tenant: user.tenant,
                     name: CredentialRow.name(user: name, id: id), dataKey: .replaced(table.newDataKey()),
                     expiresAt: expiresAt)
-                transaction.summary = "credential created"
+                transaction.summary = .event(.credentialCreated)
             }
             // A retry has drawn another id, and finds the credential of its first attempt by the generation.
             guard
@@ -62,7 +62,7 @@ package struct CredentialService: Sendable {
         async throws(KMSError) -> (credentials: [Credential], next: String?)
     {
         try await core.serve(.manageCredentials, in: context) { call in
-            call.record.effect = "list"
+            call.record.effect = .read(.listed(.credentials))
             guard name.isEmpty else {
                 let (runtime, user) = try await admit(toUser: name, in: scope, call: &call)
                 return (try credentials(of: user, in: ResourceTable(of: runtime, at: core)), nil)
@@ -99,7 +99,7 @@ package struct CredentialService: Sendable {
                         "the user \(name) of \(runtime.name)/\(user.tenant) has \(lacking)")
                 }
                 for credential in doomed { try delete(credential, in: &transaction) }
-                transaction.summary = "credential revoked"
+                transaction.summary = .event(.credentialRevoked)
             }.token
         }
     }

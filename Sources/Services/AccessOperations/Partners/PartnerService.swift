@@ -39,7 +39,7 @@ package struct PartnerService: Sendable {
     package func describe(_ placement: String, in context: RequestContext) async throws(KMSError) -> Partner {
         try await core.serve(.getPolicy, in: context) { call in
             let runtime = try await core.admitToPlacement(placement, call: &call)
-            call.record.effect = "description for partners"
+            call.record.effect = .read(.shown(.descriptionForPartners))
             try core.requireDirectory()
             guard let rule = runtime.view.placement?.placement else {
                 throw KMSError(.noLeader, "placement \(runtime.name) is being set up")
@@ -84,7 +84,7 @@ package struct PartnerService: Sendable {
     package func list(in placement: String, in context: RequestContext) async throws(KMSError) -> [Partner] {
         try await core.serve(.getPolicy, in: context) { call in
             let runtime = try await core.admitToPlacement(placement, call: &call)
-            call.record.effect = "list of partners"
+            call.record.effect = .read(.listed(.partners))
             return runtime.view.partners
         }
     }
@@ -105,7 +105,7 @@ package struct PartnerService: Sendable {
                         "placement \(runtime.name) has no partner \(name)")
                 }
                 try transaction.stage(edit)
-                transaction.summary = "partner removed: \(name)"
+                transaction.summary = .named(.partnerRemoved, name)
             }.token
         }
     }
@@ -115,7 +115,7 @@ package struct PartnerService: Sendable {
     private static func put(_ asked: Partner, in transaction: inout ResourceTransaction) throws(KMSError) {
         guard let edit = try PartnerEdit.adding(asked, read: { transaction.resource($0) }), let stored = edit.partner
         else {
-            transaction.summary = "partner was added already"
+            transaction.summary = .event(.partnerPresent)
             return
         }
         let isNew = transaction.resource(Partner.id(named: asked.name)) == nil
@@ -123,7 +123,8 @@ package struct PartnerService: Sendable {
             throw KMSError(.quotaExceeded, "a placement has at most \(Partner.maximumCount) partners")
         }
         try transaction.stage(edit)
-        transaction.summary = "partner \(isNew ? "added" : "renewed") for \(stored.trustDomain), \(stored.fingerprint)"
+        transaction.summary = .partnerStored(
+            trustDomain: stored.trustDomain, fingerprint: stored.fingerprint, isNew: isNew)
     }
 
     private func partner(_ name: String, _ declaration: Declaration, operatedUnder: [String], issuer: String)

@@ -60,7 +60,7 @@ package struct PolicyService: Sendable {
             try policy.requireKnown(at: owner.featureLevel)
             let others = owner.policies.policies.filter { $0.name != policy.name }
             try requireAdministrator(others + [policy], of: owner)
-            call.record.effect = "policy \(policy.name)"
+            call.record.effect = .access(.policyStored(name: policy.name))
             call.record.attachText(of: policy, text: text)
             let token: ConsistencyToken
             switch owner {
@@ -72,7 +72,9 @@ package struct PolicyService: Sendable {
             case .directory:
                 try FeatureLevel.require(FeatureLevel.guardedCommands, inForce: owner.featureLevel)
                 let written = try await core.proposer.proposeToDirectory(.putPolicy(policy), in: context)
-                if case .policy(let stored) = written.value { call.record.notes = ["generation \(stored.version)"] }
+                if case .policy(let stored) = written.value {
+                    call.record.notes = [.access(.policyGeneration(stored.version))]
+                }
                 token = written.token
                 call.record.change = AuditedChange(seenByCallerAt: token)
             }
@@ -116,7 +118,7 @@ package struct PolicyService: Sendable {
                 throw KMSError(reason: .notFound(.policy), Self.absence(of: name, placement))
             }
             try requireAdministrator(owner.policies.policies.filter { $0.name != name }, of: owner)
-            call.record.effect = "policy \(name) deleted"
+            call.record.effect = .access(.policyDeleted(name: name))
             // Below this level the log has no place for a generation: the comparison above is all there is.
             let guarded = owner.featureLevel >= FeatureLevel.guardedCommands ? expected : 0
             let token: ConsistencyToken
@@ -127,7 +129,7 @@ package struct PolicyService: Sendable {
                     .deletePolicy(name: name), idempotency: idempotency, expectedGeneration: guarded, call: &call
                 ).token
             case .directory:
-                call.record.notes = owner.policy(named: name).map { ["generation \($0.version)"] } ?? []
+                call.record.notes = owner.policy(named: name).map { [.access(.policyGeneration($0.version))] } ?? []
                 token = try await core.proposer.proposeToDirectory(
                     .deletePolicy(name: name), expectedGeneration: guarded, in: context
                 ).token

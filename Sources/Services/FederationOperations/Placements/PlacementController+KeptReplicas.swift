@@ -1,3 +1,4 @@
+import Audit
 import Cluster
 import KeyCrypto
 import KeyModel
@@ -67,8 +68,7 @@ extension PlacementController {
                 let status = core.cluster.publishedStatus(of: GroupID(group.id)), status.isFenced
             else { continue }
             try await requireNoLaterHistory(of: group, than: live)
-            try await record(
-                "fenced replica removed, which ended with entry \(status.lastIndex.rawValue)", in: group.placement)
+            try await record(.federation(.fencedReplicaRemoved(lastIndex: status.lastIndex.rawValue)), in: group.placement)
             try await removeReplica(of: group, sparing: needed)
             return .soon
         }

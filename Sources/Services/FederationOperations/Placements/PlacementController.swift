@@ -215,14 +215,14 @@ package final class PlacementController: Sendable {
         // Receipts wait for this confirmation, and a remnant still opens keys. A group that is being removed has none.
         guard isGone, group.replicas.isEmpty || !remnants.hasRemnant(of: group.placement) else { return }
         if recorded.withLock({ $0[id] != departure }) {
-            try await record("replica and epoch keys wiped", in: group.placement)
+            try await record(.federation(.replicaWiped), in: group.placement)
             recorded.withLock { $0[id] = departure }
         }
         try await core.proposer.proposeToDirectory(confirmation, in: core.ownContext)
         didWipe(group.placement)
     }
 
-    func record(_ effect: String, in placement: PlacementName) async throws(KMSError) {
+    func record(_ effect: AuditEffect, in placement: PlacementName) async throws(KMSError) {
         try await core.serve(.manageNodes, in: core.ownContext) { call in
             call.record.decision = .allow
             call.record.placement = placement.rawValue

@@ -34,13 +34,14 @@ extension FederationService {
                 seen.awaitsFirstLevel = isRehearsal && seen.state.groups.isEmpty
                 return try TopologySteps(from: seen, to: topology, for: caller, policyProblem: policyProblem)
             }
-            call.record.effect = isRehearsal ? "rehearsal" : "\(plan.lines.count) changes"
+            call.record.effect = .federation(isRehearsal ? .rehearsal : .topologyApplied(changes: plan.lines.count))
             if let allowedRemovals { try plan.checkRemovals(among: allowedRemovals) }
             try plan.confine(to: scope)
             guard !isRehearsal else { return plan }
             if !plan.lines.isEmpty {
                 call.record.notes = [
-                    "topology SHA-256 \(NoteText.digest(of: Array(text.utf8)))", NoteText.list(plan.lines),
+                    .federation(.topologyText(digest: NoteText.digest(of: Array(text.utf8)))),
+                    .federation(.plan(plan.lines)),
                 ]
             }
             return try await self.carryOut(plan, in: context)
@@ -61,9 +62,9 @@ extension FederationService {
             var plan = try await self.plan {
                 try TopologySteps(from: $0, removing: node, successor: successor.isEmpty ? nil : successor, for: caller)
             }
-            call.record.effect = isRehearsal ? "rehearsal" : "removal of node \(node)"
+            call.record.effect = .federation(isRehearsal ? .rehearsal : .nodeRemoved(node))
             try plan.confine(to: scope, as: .removal)
-            if !isRehearsal, !plan.lines.isEmpty { call.record.notes = [NoteText.list(plan.lines)] }
+            if !isRehearsal, !plan.lines.isEmpty { call.record.notes = [.federation(.plan(plan.lines))] }
             return isRehearsal ? plan : try await self.carryOut(plan, in: context)
         }
     }

@@ -25,7 +25,7 @@ extension AliasService {
         try await core.serve(.listKeys, in: context) { call in
             let scope = try KeyListScope(parsing: prefix)
             let runtime = try await core.enter(.placement(scope.placement), reading: .quorumIfAvailable, call: &call)
-            call.record.effect = "aliases"
+            call.record.effect = .read(.listed(.aliases))
             try core.requireOpen(in: runtime.view.rules.stage, call: &call)
             try core.requireJurisdiction(in: runtime.name, call: &call)
             try core.requireWithinMaximumStaleness(runtime, now: monotonicNow())

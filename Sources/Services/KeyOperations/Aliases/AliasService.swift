@@ -32,7 +32,7 @@ package struct AliasService: Sendable {
             guard asked.placement == name.placement, asked.tenant == name.tenant else {
                 throw KMSError(.invalidRequest, "an alias must be in the placement and the tenant of its key")
             }
-            call.record.effect = "alias \(name.name)"
+            call.record.effect = .key(.alias(name.name))
             let (runtime, key) = try await core.admitToKey(keyText, reading: .quorum, call: &call)
             try authorize(name: name, for: key, call: &call)
             let now = core.wallClock()
@@ -54,15 +54,15 @@ package struct AliasService: Sendable {
                 earlier = present
                 if let present, present.value.key == key.id {
                     alias = present.value
-                    transaction.summary = "alias \(name.name) unchanged"
+                    transaction.summary = .named(.aliasUnchanged, name.name)
                     return
                 }
                 try await requireRoom(forAliasOf: key, in: table)
                 alias = Alias(key: key.id, createdAt: present?.value.createdAt ?? now, updatedAt: now)
                 try transaction.put(alias, tenant: name.tenant, name: name.name)
                 // The former key is named by its id, because this key's auditor may have no right to its name.
-                let change = present.map { "moved here from the key with id \($0.value.key)" } ?? "created"
-                transaction.summary = "alias \(name.name) \(change)"
+                let move = present.map { ResourceSummary.aliasMoved(name.name, from: $0.value.key) }
+                transaction.summary = move ?? .named(.aliasCreated, name.name)
             }
             // A retry gets the generation of its first attempt, and has moved nothing.
             if let earlier, written.value > earlier.generation {
@@ -98,13 +98,13 @@ package struct AliasService: Sendable {
                 }
                 call.record.keyName = key?.name.key ?? name.name
                 call.record.keyID = present.value.key.bytes
-                call.record.effect = "alias \(name.name)"
+                call.record.effect = .key(.alias(name.name))
                 guard try isAllowed(onKeyOf: present.value, in: runtime.view, call: &call) else {
                     throw try absence(of: name, in: runtime.view, call: call)
                 }
                 try Self.check(expected, against: present, named: name)
                 try transaction.delete(Alias.self, tenant: name.tenant, name: name.name)
-                transaction.summary = "alias \(name.name) removed"
+                transaction.summary = .named(.aliasRemoved, name.name)
             }
             return written.token
         }
@@ -149,7 +149,7 @@ package struct AliasService: Sendable {
         var record = call.record
         record.keyName = view.key(keyID)?.key.name.key ?? name.name
         record.keyID = keyID.bytes
-        record.effect = "alias \(name.name) moved to another key"
+        record.effect = .key(.aliasMovedAway(name.name))
         record.notes = []
         // A redo must find each log entry once.
         record.change = nil

@@ -1,3 +1,4 @@
+import Audit
 import KeyCrypto
 package import KeyModel
 import KeyReplication
@@ -53,10 +54,10 @@ extension KeyService {
                 transaction, _ in
                 if annotation.text.isEmpty {
                     try transaction.delete(Annotation.self, tenant: key.tenant, name: name)
-                    transaction.summary = "\(Annotation.kindName) removed"
+                    transaction.summary = .annotation(kind: Annotation.kindName, isSet: false)
                 } else {
                     try transaction.put(annotation, tenant: key.tenant, name: name)
-                    transaction.summary = "\(Annotation.kindName) set"
+                    transaction.summary = .annotation(kind: Annotation.kindName, isSet: true)
                 }
             }
             return Written(key, token: written.token)

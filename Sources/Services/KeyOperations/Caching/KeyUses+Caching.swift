@@ -13,7 +13,7 @@ extension KeyUses {
         let bounds = view.key(admitted.key.id)?.key.cacheBounds(of: version.number, tenant: tenant, now: call.time)
         guard let bounds, !bounds.isOff else { return .off }
         let seconds = (bounds.maxAge + 999) / 1000
-        call.record.effect += (call.record.effect.isEmpty ? "" : "; ") + "cached for \(seconds) s"
+        call.record.append(.use(.cached(seconds: seconds)))
         return bounds
     }
 }

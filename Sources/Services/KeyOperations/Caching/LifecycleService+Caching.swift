@@ -37,7 +37,7 @@ extension LifecycleService {
         _ policy: CachePolicy?, of text: String, idempotencyKey: [UInt8], in context: RequestContext
     ) async throws(KMSError) -> Written<CacheStatus> {
         try await core.serve(.setCachePolicy, in: context) { call in
-            call.record.effect = policy?.effect ?? CachePolicy.inheritedEffect
+            call.record.effect = .key(policy.map(KeyEffect.cachePolicy) ?? .inherited)
             if let (runtime, tenant) = try await admitToTenant(text, call: &call) {
                 guard let policy else { throw KMSError(.invalidRequest, "a tenant has no default to inherit") }
                 try await core.requireFeatureLevel(FeatureLevel.cachedDataKeys, at: runtime, in: context)

@@ -36,7 +36,7 @@ extension CryptoService {
             }
             if outputs.count > 1 {
                 call.record.keyVersion = 0
-                call.record.effect = "\(outputs.count) versions"
+                call.record.effect = .use(.severalVersions(count: outputs.count))
             }
             call.record.bytesOut = UInt64(outputs.reduce(0) { $0 + $1.bytes.count })
             return (outputs, admitted.key.specification)
@@ -174,11 +174,11 @@ extension CryptoService {
                 return SignatureVerdict(finding: .valid(version: match.version), algorithm: admitted.key.algorithm)
             }
             call.record.outcome = action == .verifyMac ? .invalidMac : .invalidSignature
-            call.record.effect = "not valid"
+            call.record.effect = .use(.notValid)
             let finding = try await explainMismatch(key, of: admitted, bytes: bytes, at: call.time, isValid)
             if case .unusable(let version, let reason, _) = finding {
                 call.record.keyVersion = version
-                call.record.effect = "not valid: version \(version) made it, and \(reason)"
+                call.record.effect = .use(.madeByUnusableVersion(KeyVersionNumber(version), reason: reason))
             }
             return SignatureVerdict(finding: finding, algorithm: admitted.key.algorithm)
         }

@@ -91,7 +91,7 @@ package struct CryptoService: Sendable {
             number, of: admitted, to: .process, allowingCompromised: request.allowsCompromised, call: &call)
         guard request.expectedKey.isEmpty || core.isName(request.expectedKey, of: admitted.key, call: &call) else {
             // This key's auditor may have no right to know the other key's name.
-            call.record.effect = "the caller expected a ciphertext of another key"
+            call.record.effect = .use(.otherKeyExpected)
             throw KMSError(reason: .otherKeyExpected, KMSError.ciphertextRejected.message)
         }
         return try bind(version, of: admitted)

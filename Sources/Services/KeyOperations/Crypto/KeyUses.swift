@@ -185,7 +185,7 @@ package final class KeyUses: Sendable {
         core.usage.note(
             key, version: version.number, version.use, bytes: bytes, principal: call.context.principal, at: call.time)
         guard version.isCompromised else { return }
-        call.record.effect += (call.record.effect.isEmpty ? "" : "; ") + "used a compromised version"
+        call.record.append(.use(.compromisedVersion))
         compromisedUses.wrappingAdd(1, ordering: .relaxed)
     }
 

@@ -86,7 +86,7 @@ package struct KeyPairService: Sendable {
             let written = try await table.write(request: request, idempotencyKey: idempotencyKey, call: &call) {
                 transaction, _ in
                 try transaction.put(KeyCertificate(der, of: version), tenant: key.tenant, name: name)
-                transaction.summary = "certificate of version \(version.number) set"
+                transaction.summary = .certificate(of: version.number, isSet: true)
             }
             return Written(CertifiedVersion(key: key.name, version: version.number), token: written.token)
         }
@@ -118,7 +118,7 @@ package struct KeyPairService: Sendable {
                     throw KMSError(.generationConflict, "version \(number) of the key has another certificate by now")
                 }
                 try transaction.delete(KeyCertificate.self, tenant: key.tenant, name: name)
-                transaction.summary = "certificate of version \(number) removed"
+                transaction.summary = .certificate(of: number, isSet: false)
             }
             return Written(CertifiedVersion(key: key.name, version: number), token: written.token)
         }

@@ -49,7 +49,7 @@ package struct KeyService: Sendable {
     >? {
         guard let id = new.id, let key = runtime.view.key(id)?.key, key.name == new.name else { return nil }
         call.record.keyID = id.bytes
-        call.record.effect = "retry of a change that was made before"
+        call.record.effect = .call(.retry)
         call.record.change = nil
         return Written(key, token: runtime.appliedToken)
     }

@@ -26,7 +26,7 @@ extension ClusterRecordService {
         -> ClusterRecordPage
     {
         try await core.serve(.getKeyUsage, in: context) { call in
-            call.record.effect = "records of clusters"
+            call.record.effect = .read(.listed(.clusterRecords))
             let readAt = core.wallClock()
             let runtime = try await core.enterPlacement(placement, call: &call)
             try authorizeForAnyKey(at: runtime, call: &call)

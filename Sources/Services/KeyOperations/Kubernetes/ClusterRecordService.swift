@@ -35,7 +35,7 @@ package struct ClusterRecordService: Sendable {
             let token = try await change(key, request, idempotencyKey: idempotencyKey, at: runtime, call: &call) {
                 try Self.check(expected, of: cluster, among: $0)
                 try Self.store(record, among: &$0)
-                return "cluster \(cluster) \(expected == 0 ? "recorded" : "recorded again"): \(record.summary)"
+                return .clusterRecorded(cluster, record.auditedNeeds, isRepetition: expected != 0)
             }
             // The key is read again, because a destruction may have come first in the log.
             let present = runtime.view.key(id)?.key ?? key
@@ -60,7 +60,7 @@ package struct ClusterRecordService: Sendable {
                 }
                 try Self.check(expected, of: cluster, among: $0)
                 $0.remove(cluster)
-                return "cluster \(cluster) forgotten: \(record.summary)"
+                return .clusterForgotten(cluster, record.auditedNeeds)
             }
         }
     }
@@ -72,10 +72,10 @@ package struct ClusterRecordService: Sendable {
         to id: KeyID, in placement: String, cluster: String, call: inout Call
     ) async throws(KMSError) -> (runtime: PlacementRuntime, key: Key) {
         // Without this beginning, a redo and an export would take the record for that of a destruction.
-        call.record.effect = ResourceChange.effect(summary: "record of a cluster")
+        call.record.effect = .resource(.changed(.event(.clusterRecord)))
         try KubernetesRecord.check(name: cluster)
         let runtime = try await core.enterPlacement(placement, call: &call)
-        call.record.effect = ResourceChange.effect(summary: "record of cluster \(cluster)")
+        call.record.effect = .resource(.changed(.named(.clusterRecord, cluster)))
         guard let key = runtime.view.key(id)?.key else {
             try authorizeForAnyKey(at: runtime, call: &call)
             throw KMSError(reason: .notFound(.key), "placement \(runtime.name) has no key with the id \(id)")
@@ -101,7 +101,7 @@ package struct ClusterRecordService: Sendable {
     /// nor the restore of a tenant undoes a later change.
     private func change(
         _ key: Key, _ request: [String], idempotencyKey: [UInt8], at runtime: PlacementRuntime, call: inout Call,
-        edit: (inout KubernetesRecords) throws -> String
+        edit: (inout KubernetesRecords) throws -> ResourceSummary
     ) async throws -> ConsistencyToken {
         let name = key.id.description
         let written = try await ResourceTable(of: runtime, at: core).write(
@@ -112,10 +112,7 @@ package struct ClusterRecordService: Sendable {
             transaction.summary = try edit(&records)
             try transaction.put(StoredClusterRecords(body: records.body), tenant: key.tenant, name: name)
         }
-        let effect = call.record.effect
-        if !effect.hasPrefix(ResourceChange.effectPrefix) {
-            call.record.effect = ResourceChange.effect(summary: effect)
-        }
+        if call.record.effect == .call(.retry) { call.record.effect = .resource(.changed(.event(.retry))) }
         return written.token
     }
 
@@ -163,9 +160,7 @@ private struct StoredClusterRecords: ResourceModel {
 
 extension KubernetesRecord {
     /// What the record needs, for the audit log.
-    fileprivate var summary: String {
-        let versions = Set(counts.map(\.version)).sorted().map { "\($0)" }
-        let found = versions.isEmpty ? "no objects" : "objects under versions \(versions.joined(separator: " "))"
-        return neededFrom.map { "live, writes from version \($0) on, \(found)" } ?? "snapshot, \(found)"
+    fileprivate var auditedNeeds: ResourceSummary.ClusterNeeds {
+        ResourceSummary.ClusterNeeds(writesFrom: neededFrom, versionsWithObjects: Set(counts.map(\.version)).sorted())
     }
 }

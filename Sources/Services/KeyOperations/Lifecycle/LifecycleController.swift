@@ -105,7 +105,8 @@ package final class LifecycleController: Sendable {
             let written = try await KeyWriter(core: core).write(
                 .maintenance(command), request: "due", idempotencyKey: [], call: &call)
             core.materials.forget(before.id)
-            core.amend(&call, effect: written.value.changes(since: before) + " at the deadline")
+            let changes = KeyEffect.VersionChanges(from: before, to: written.value)
+            core.amend(&call, effect: .key(.versionsChanged(changes, atDeadline: true)))
         }
     }
 
@@ -114,7 +115,7 @@ package final class LifecycleController: Sendable {
         try core.recorder.requireWorking()
         try await core.serveOwnStep(.destroyKey, at: runtime) { call in
             call.record.describe(copy.name)
-            call.record.effect = "copy \(copy.id) wiped seven days after its lease"
+            call.record.effect = .partner(.copyWipedAfterLease(copy.id))
             try await core.proposer.propose(.maintenance(.endLeases(copy.id)), idempotencyKey: [], call: &call)
             core.materials.forget(copy.id)
         }

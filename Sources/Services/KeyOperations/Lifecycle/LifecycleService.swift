@@ -33,10 +33,10 @@ package struct LifecycleService: Sendable {
             call.record.keyVersion = version?.rawValue ?? 0
             try await core.requireFeatureLevel(FeatureLevel.keyLifecycle, at: runtime, in: context)
             let overrides = try Self.overrides(clusters)
-            var notes = Self.note(on: overrides, evenIfCached: evenIfCached)
-            if !reason.isEmpty { notes += "; reason: \(reason)" }
+            var notes = Self.notes(on: overrides, evenIfCached: evenIfCached)
+            if !reason.isEmpty { notes.append(.call(.reason(reason))) }
             switch change {
-            case .scheduleDestruction(_, true), .destroy(true): notes = "; even if used" + notes
+            case .scheduleDestruction(_, true), .destroy(true): notes.insert(.key(.evenIfUsed), at: 0)
             case .scheduleDestruction, .destroy:
                 try await requireUsage(
                     of: key, version, isDestroying: change.action == .destroyKey, at: runtime, in: context)
@@ -48,18 +48,19 @@ package struct LifecycleService: Sendable {
         }
     }
 
-    /// As above for a call that has been admitted. Each of the `notes` for its record begins with a semicolon.
+    /// As above for a call that has been admitted. The `notes` go into its record.
     func changeState(
-        of key: Key, version: KeyVersionNumber?, _ change: LifecycleCommand.StateChange, notes: String,
+        of key: Key, version: KeyVersionNumber?, _ change: LifecycleCommand.StateChange, notes: [AuditEffect],
         overriding clusters: [String] = [], evenIfCached: Bool = false, expected: UInt64, idempotencyKey: [UInt8],
         call: inout Call
     ) async throws(KMSError) -> Written<Key> {
-        call.record.effect = String(notes.dropFirst(2))
+        call.record.effect = AuditEffect(notes)
         let written = try await write(
             .changeState(key.name, version: version, change), overriding: clusters, evenIfCached: evenIfCached,
             expected: expected, idempotencyKey: idempotencyKey, call: &call)
         core.materials.forget(key.id)
-        core.amend(&call, effect: written.value.changes(since: key) + notes)
+        let changes = KeyEffect.VersionChanges(from: key, to: written.value)
+        core.amend(&call, effect: AuditEffect([.key(.versionsChanged(changes, atDeadline: false))] + notes))
         return written
     }
 
@@ -70,7 +71,7 @@ package struct LifecycleService: Sendable {
         try await core.serve(.cancelDestruction, in: context) { call in
             let (runtime, key) = try await core.admitToKey(text, reading: .localForChange, call: &call)
             try await core.requireFeatureLevel(FeatureLevel.partialKeyChanges, at: runtime, in: context)
-            call.record.effect = LifecycleCommand.disablingEffect
+            call.record.effect = .key(.disabled)
             return try await write(.cancelAndDisable(key.name), idempotencyKey: idempotencyKey, call: &call)
         }
     }
@@ -92,8 +93,8 @@ package struct LifecycleService: Sendable {
                 silentPartners: all.silentPartners,
                 clusters: all.clusters.filter { archived.contains(where: $0.record.needs) })
             let overrides = try Self.overrides(clusters)
-            call.record.effect = "floor \(all.key.floor) -> \(floor)" + (isDryRun ? ", dry run" : "")
-            call.record.effect += Self.note(on: overrides, evenIfCached: evenIfCached)
+            call.record.effect = .key(.floorMoved(from: all.key.floor, to: floor, isDryRun: isDryRun))
+            call.record.append(AuditEffect(Self.notes(on: overrides, evenIfCached: evenIfCached)))
             if isDryRun {
                 try runtime.view.clusterRecords(of: all.key).check(overrides: overrides, of: all.key)
                 return (nil, survey)
@@ -111,7 +112,7 @@ package struct LifecycleService: Sendable {
         _ policy: RotationPolicy?, of text: String, idempotencyKey: [UInt8], in context: RequestContext
     ) async throws(KMSError) -> Written<RotationPolicy> {
         try await core.serve(.setRotation, in: context) { call in
-            call.record.effect = policy.map { "age \($0.age) ms, uses \($0.uses), bytes \($0.bytes)" } ?? "inherited"
+            call.record.effect = .key(policy.map(KeyEffect.rotationPolicy) ?? .inherited)
             if let (_, tenant) = try await admitToTenant(text, call: &call) {
                 guard let policy else { throw KMSError(.invalidRequest, "a tenant has no default to inherit") }
                 let command = LifecycleCommand.setTenantRotation(tenant, policy)
@@ -247,9 +248,9 @@ package struct LifecycleService: Sendable {
         return names
     }
 
-    private static func note(on overrides: [String], evenIfCached: Bool) -> String {
-        let clusters = overrides.isEmpty ? "" : "; overrides clusters \(NoteText.list(overrides))"
-        return evenIfCached ? clusters + "; even if cached" : clusters
+    private static func notes(on overrides: [String], evenIfCached: Bool) -> [AuditEffect] {
+        let clusters: [AuditEffect] = overrides.isEmpty ? [] : [.key(.overridesClusters(overrides))]
+        return evenIfCached ? clusters + [.key(.evenIfCached)] : clusters
     }
 
     func write(
@@ -281,17 +282,5 @@ extension LifecycleCommand.StateChange {
         case .cancelDestruction: .cancelDestruction
         case .destroy: .destroyKey
         }
-    }
-}
-
-extension Key {
-    /// The versions whose state differs, for an audit record.
-    func changes(since before: Key) -> String {
-        let changed = versions.filter { $0.state != before.version($0.number)?.state }
-        guard let first = changed.first, let last = changed.last else { return "unchanged" }
-        guard changed.count > 4 else {
-            return changed.map { "version \($0.number) \($0.state.text)" }.joined(separator: ", ")
-        }
-        return "\(changed.count) versions from \(first.number) to \(last.number) \(first.state.text)"
     }
 }

@@ -46,7 +46,8 @@ extension ObjectService {
     {
         try await serveChange(isCompromised ? .compromiseKey : .deactivateKey, for: caller) { view, call in
             let object = try presentObject(id, of: caller.tenant, in: view, call: &call)
-            let notes = reason.isEmpty ? "" : "; reason: " + AuditRecord.shortened(reason, to: Self.maximumReasonBytes)
+            let kept = AuditRecord.shortened(reason, to: Self.maximumReasonBytes)
+            let notes: [AuditEffect] = reason.isEmpty ? [] : [.call(.reason(kept))]
             return try await changeState(
                 of: object, isCompromised ? .compromise : .deactivate, notes: notes, call: &call)
         }
@@ -60,7 +61,7 @@ extension ObjectService {
                 half.key.status(at: call.time) == .pendingDestruction
             {
                 try authorize(half, call: &call)
-                call.record.effect = "unchanged"
+                call.record.effect = .key(.versionsChanged(.each([]), atDeadline: false))
                 return half
             }
             let object = try presentObject(id, of: caller.tenant, in: view, call: &call)
@@ -69,7 +70,7 @@ extension ObjectService {
             }
             let wait = Destruction.defaultWaitingDays * Milliseconds.day
             return try await changeState(
-                of: object, .scheduleDestruction(wait: wait, evenIfUsed: true), notes: "; even if used", call: &call)
+                of: object, .scheduleDestruction(wait: wait, evenIfUsed: true), notes: [.key(.evenIfUsed)], call: &call)
         }
     }
 
@@ -101,7 +102,7 @@ extension ObjectService {
 
     /// The generation keeps the change from hitting a key that was activated or destroyed since it was read.
     private func changeState(
-        of object: ManagedObject, _ change: LifecycleCommand.StateChange, notes: String, call: inout Call
+        of object: ManagedObject, _ change: LifecycleCommand.StateChange, notes: [AuditEffect], call: inout Call
     ) async throws(KMSError) -> ManagedObject {
         let written = try await LifecycleService(core: core).changeState(
             of: object.key, version: nil, change, notes: notes, expected: object.key.generation, idempotencyKey: [],

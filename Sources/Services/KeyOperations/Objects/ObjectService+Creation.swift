@@ -79,7 +79,7 @@ extension ObjectService {
             let name = try KeyName(placement: caller.placement, tenant: caller.tenant, key: "kmip-\(id)")
             calls[0].record.describe(name)
             if let given {
-                calls[0].record.effect = "received in the clear"
+                calls[0].record.effect = .key(.receivedInTheClear)
                 calls[0].record.bytesIn = UInt64(given.count)
             }
             try core.authorize(AccessTarget(name, tags: []), call: &calls[0])

@@ -146,7 +146,7 @@ extension ObjectService {
         let secret = try core.materials.secret(of: version, in: key, at: runtime, now: now)
         guard object.kind == .publicKey else {
             call.record.bytesOut = UInt64(secret.count)
-            call.record.effect = "released in the clear"
+            call.record.effect = .read(.shown(.keyMaterial))
             core.usage.noteRelease(of: key, to: call.context.principal, at: call.time)
             return .material(secret.revealed())
         }

@@ -81,7 +81,7 @@ package struct PublicationService: Sendable {
         -> NamedPage<PublicationStatus>
     {
         try await core.serve(.listKeys, in: context) { call in
-            call.record.effect = "publications"
+            call.record.effect = .read(.listed(.publications))
             let scope = try KeyListScope(parsing: prefix)
             let runtime = try await core.enter(.placement(scope.placement), reading: .quorumIfAvailable, call: &call)
             let page = try core.page(

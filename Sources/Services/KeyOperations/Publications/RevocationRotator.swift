@@ -52,7 +52,7 @@ extension RotationService {
         try await core.serveOwnStep(.rotateKey, at: runtime, rule: "revocation", in: context) { call in
             call.record.describe(key.name)
             call.record.keyID = key.id.bytes
-            call.record.effect = "rotated after the revocation of a publication"
+            call.record.effect = .key(.rotatedAfterRevocation)
             let added = try await addVersion(to: key, expected: 0, at: runtime, idempotencyKey: [], call: &call)
             guard let number = added.value.pendingVersion?.number else { return }
             _ = try await complete(number, of: added, at: runtime, patience: .seconds(1), call: &call)

@@ -84,7 +84,7 @@ package final class RotationController: Sendable {
             call.record.describe(key.name)
             call.record.keyID = key.id.bytes
             call.record.keyVersion = version.rawValue
-            call.record.effect = "version \(version) activated after its rotation was called"
+            call.record.effect = .key(.versionActivatedLater(version))
             _ = try await rotations.activate(version, of: key.name, call: &call)
         }
     }

@@ -211,7 +211,7 @@ struct RotationScheduler {
             call.record.describe(key.name)
             call.record.keyID = key.id.bytes
             call.record.keyVersion = UInt32(key.versions.count) + 1
-            call.record.effect = "rotated by \(bound)"
+            call.record.effect = .key(.rotatedBy(bound: bound))
             _ = try await rotations.addVersion(to: key, expected: 0, at: runtime, idempotencyKey: [], call: &call)
         }
     }

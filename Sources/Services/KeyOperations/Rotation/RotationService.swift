@@ -81,8 +81,7 @@ package struct RotationService: Sendable {
         let version = pending.observe(
             number, of: present.id, in: runtime.name, index: added.token.index, now: monotonicNow())
         // A search shows this record for the whole event, so it keeps what the first one says.
-        let waiting =
-            (call.record.effect.isEmpty ? "" : "\(call.record.effect); ") + "version \(number) waits for its activation"
+        let waiting = AuditEffect([call.record.effect, .key(.awaitsActivation(number))])
         let reserve = min(.milliseconds(200), call.context.remaining / 4)
         var limit = call.context.deadline - reserve
         if let patience { limit = min(limit, .now + patience) }
@@ -93,7 +92,7 @@ package struct RotationService: Sendable {
             return Written(present, token: added.token)
         }
         do {
-            if call.isRecordInLog { call.record.effect = "version \(number) activated" }
+            if call.isRecordInLog { call.record.effect = .key(.versionActivated(number)) }
             return try await activate(number, of: present.name, call: &call)
         } catch {
             // The version is there. Whoever were told of a failure would take it that nothing had changed.

@@ -152,7 +152,7 @@ struct PartnerPull: Sendable {
         try await core.serveOwnStep(.pullKeys, at: runtime, rule: "subscription") { call in
             call.record.describe(subscription.name)
             call.record.keyID = key?.bytes ?? []
-            call.record.effect = "from partner \(subscription.partner)"
+            call.record.effect = .partner(.pulledFrom(partner: subscription.partner))
             _ = try await core.proposer.propose(command, idempotency: nil, call: &call)
         }
         if let key { core.materials.forget(key) }

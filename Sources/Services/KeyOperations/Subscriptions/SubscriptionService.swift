@@ -103,7 +103,7 @@ package struct SubscriptionService: Sendable {
         -> NamedPage<SubscriptionStatus>
     {
         try await core.serve(.listKeys, in: context) { call in
-            call.record.effect = "subscriptions"
+            call.record.effect = .read(.listed(.subscriptions))
             let scope = try KeyListScope(parsing: prefix)
             let runtime = try await core.enter(.placement(scope.placement), reading: .quorumIfAvailable, call: &call)
             let page = try core.page(

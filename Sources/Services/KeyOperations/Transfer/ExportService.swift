@@ -21,7 +21,7 @@ package struct ExportService: Sendable {
                 try KeyTransport.wrap(version.secret, to: KeyType.publicKey(parsing: recipient))
             }
             let digest = try sha256(of: recipient)
-            call.record.effect = "to the public key with SHA-256 \(Hexadecimal.encode(digest))"
+            call.record.effect = .key(.exported(recipientDigest: digest))
             // The command uses up the approval, or is refused with `approvalRequired`.
             let claim = AccessCommand.export(admitted.key.name, version.number, recipient: digest)
             try await uses.core.proposer.propose(.access(claim), idempotencyKey: idempotencyKey, call: &call)

@@ -100,7 +100,7 @@ package struct ImportService: Sendable {
             return try repeated(twin, of: key, as: given, at: runtime, record: &call.record)
         }
         call.record.keyVersion = number.rawValue
-        call.record.effect = "version \(number) of the material with fingerprint \(Hexadecimal.encode(fingerprint))"
+        call.record.effect = .key(.versionImported(number, fingerprint: fingerprint))
         // The wrap opens as this number only, which is known for no later generation than the one that was read.
         guard expected <= key.generation else {
             throw KMSError(.generationConflict, "the key's generation is \(key.generation)")
@@ -146,7 +146,7 @@ package struct ImportService: Sendable {
         record: inout AuditRecord
     ) throws(KMSError) -> Written<Key> {
         record.keyVersion = twin.number.rawValue
-        record.effect = "version \(twin.number) has this material already"
+        record.effect = .key(.materialPresent(in: twin.number))
         let isNewest = twin.number == key.versions.last?.number && [.active, .preActive].contains(twin.state)
         guard key.isEnabled, isNewest, twin.expiry?.date == given.expiresAt else {
             let remark = twin.compromisedAt == nil ? "" : ", which is compromised"
@@ -172,7 +172,7 @@ package struct ImportService: Sendable {
         guard try KeyName(parsing: wrapping.name).placement == name.placement else {
             throw KMSError(.invalidRequest, "the wrapping key must belong to placement \(name.placement)")
         }
-        call.record.effect = "wrapping key for \(name)"
+        call.record.effect = .use(.wrappingKey(importedName: name.description))
         let admitted = try await uses.admit(wrapping, call: &call)
         var secrets: [SharedSecret] = []
         for wrapped in wraps {

@@ -41,7 +41,7 @@ extension DatabaseService {
                 call.omitRecord()
                 return []
             }
-            call.record.effect = "work for \(found.count) \(found.count == 1 ? "account" : "accounts") given out"
+            call.record.effect = .read(.databaseWork(accounts: found.count))
             return found
         }
     }
@@ -57,7 +57,7 @@ extension DatabaseService {
             let core = core
             // The right is for one database, so the leases of the mount's other databases are left alone.
             let database = name.path.name
-            let confirmed = try await writer.edit(outcomes.map(\.lease), outcome: "confirmed by the database") {
+            let confirmed = try await writer.edit(outcomes.map(\.lease), outcome: .confirmed) {
                 lease, transaction in
                 guard lease.database == database, let outcome = byLease[lease.id],
                     let work = DatabaseWork(for: lease, read: { transaction.resource($0) })
@@ -69,7 +69,7 @@ extension DatabaseService {
             let ended = try await writer.end(lost.map(\.id), because: .accountMissing)
             // Otherwise the entries have the records, which name the leases.
             if confirmed.count + ended.count == 0 {
-                call.record.effect = "no work to confirm"
+                call.record.effect = .resource(.noWorkToConfirm)
             } else {
                 call.omitRecord()
             }
@@ -84,7 +84,7 @@ extension DatabaseService {
             let leases = try table.leases(of: name.path)
             // A restore that has begun meanwhile may have taken rows away.
             try table.requireOpen()
-            call.record.effect = "\(leases.count) \(leases.count == 1 ? "account" : "accounts") listed"
+            call.record.effect = .read(.accounts(count: leases.count))
             return DatabaseAccounts(
                 prefix: database.accountPrefix, active: leases.filter { $0.state == .active },
                 changing: leases.filter { $0.state != .active }.map(\.account))

@@ -48,7 +48,7 @@ package struct DatabaseService: Sendable {
             let runtime = try await core.enter(.tenant(placement, tenant), reading: .quorum, call: &call)
             let table = LeaseTable(core: core, runtime: runtime, tenant: tenant)
             let visibility = try table.authorizeListOfTenant(call: &call)
-            call.record.effect = "databases listed"
+            call.record.effect = .read(.listed(.databases))
             return try table.databases().filter { visibility.shows($0.path.description) }
         }
     }
@@ -63,7 +63,7 @@ package struct DatabaseService: Sendable {
             try await table.resources.write(request: "remove database", idempotencyKey: [], call: &call) {
                 transaction, _ in
                 isPresent = try transaction.read(DatabaseRegistration.self, tenant: name.tenant, name: path) != nil
-                transaction.summary = isPresent ? "database \(path) removed" : "no database \(path) to remove"
+                transaction.summary = .named(isPresent ? .databaseRemoved : .databaseAbsent, path.description)
                 guard isPresent else { return }
                 try requireNoLeases(of: name.path, in: table)
                 try transaction.delete(DatabaseRegistration.self, tenant: name.tenant, name: path)
@@ -97,7 +97,7 @@ package struct DatabaseService: Sendable {
         }
         let mount = try mounts.requireMount(holding: path.mount, of: tenant, in: &transaction)
         if let present, present.roles == wanted.roles, mount?.engine == .database {
-            transaction.summary = "database \(path) is registered already"
+            transaction.summary = .named(.databasePresent, path.description)
             return present
         }
         // This also orders the registrations of the tenant, so that no two pass the checks below together.
@@ -119,7 +119,7 @@ package struct DatabaseService: Sendable {
             engine: wanted.engine, serverMark: present?.serverMark ?? wanted.serverMark, roles: wanted.roles,
             registrar: wanted.registrar, registeredAt: wanted.registeredAt)
         try transaction.put(registration, tenant: tenant, name: path.description)
-        transaction.summary = "database \(path) of engine \(wanted.engine.rawValue) registered"
+        transaction.summary = .databaseRegistered(path: path.description, engine: wanted.engine.rawValue)
         return registration
     }
 
@@ -157,7 +157,7 @@ extension DatabaseService: MountContents {
                     transaction, _ in
                     try mounts.requireRemoval(of: mount, tenant: tenant, in: &transaction)
                     try transaction.delete(DatabaseRegistration.self, tenant: tenant, name: database.path.description)
-                    transaction.summary = "database \(database.path) removed with its mount"
+                    transaction.summary = .named(.databaseRemovedWithMount, database.path.description)
                 }
             }
         }

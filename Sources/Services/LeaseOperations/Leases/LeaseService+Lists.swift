@@ -15,7 +15,7 @@ extension LeaseService {
             let mayLease = core.permits(.createLease, on: table.target(id.path), at: table.runtime, in: context)
             try authorize(id.path, as: mayLease ? .createLease : .listLeases, in: table, call: &call)
             let lease = try table.lease(id)
-            call.record.effect = lease.map { "lease of account \($0.account) looked up" } ?? "unknown lease looked up"
+            call.record.effect = .read(lease.map { .lease(account: $0.account) } ?? .shown(.unknownLease))
             return lease
         }
     }
@@ -31,7 +31,7 @@ extension LeaseService {
                 try authorize(rightsPath(of: scope, in: table), in: table, call: &call)
                 visibility = table.visibility(to: context)
             }
-            call.record.effect = "leases listed"
+            call.record.effect = .read(.listed(.leases))
             return try table.leases(prefix: scope.path).filter { scope.contains($0.id) && visibility.shows($0.id.path) }
         }
     }

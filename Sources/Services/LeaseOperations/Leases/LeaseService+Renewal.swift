@@ -71,7 +71,7 @@ extension LeaseService {
             throw KMSError.leaseExpired
         }
         transaction.stage(edit)
-        transaction.summary = "lease of account \(lease.account) renewed for \((end - now + 999) / 1000) s"
+        transaction.summary = .leaseRenewed(account: lease.account, seconds: (end - now + 999) / 1000)
         return granted < wanted
     }
 

@@ -64,7 +64,7 @@ extension LeaseService {
             _ = try await awaitRemoval(of: running, in: table, wait: min(wait, Self.waitBeforeForce), context: context)
             var left: [LeaseID] = []
             for lease in leases where try table.lease(lease.id) != nil { left.append(lease.id) }
-            let deleted = try await writer.edit(left, outcome: "deleted by force", until: end) { lease, _ in
+            let deleted = try await writer.edit(left, outcome: .deletedByForce, until: end) { lease, _ in
                 LeaseEdit.forgetting(lease)
             }
             let gone = (count: leases.count - left.count + deleted.count, isComplete: deleted.isComplete)
@@ -76,7 +76,7 @@ extension LeaseService {
         _ ids: [LeaseID], _ done: (count: Int, isComplete: Bool), in table: LeaseTable, wait: Duration, call: inout Call
     ) async throws(KMSError) -> LeaseRevocation {
         // Otherwise the entries have the records, which name the leases.
-        if done.count == 0 { call.record.effect = "no lease to revoke" } else { call.omitRecord() }
+        if done.count == 0 { call.record.effect = .resource(.noLeaseToRevoke) } else { call.omitRecord() }
         let left = try await awaitRemoval(
             of: ids, in: table, wait: done.isComplete ? wait : .zero, context: call.context)
         return LeaseRevocation(revoked: done.count, awaitingRemoval: left, isComplete: done.isComplete)

@@ -65,7 +65,7 @@ package struct LeaseService: Sendable {
                 transaction, call in
                 let lease = try newLease(id, with: password, for: token, in: table, &transaction, call: &call)
                 transaction.stage(LeaseEdit.creating(lease))
-                transaction.summary = "lease of account \(lease.account) requested"
+                transaction.summary = .named(.leaseRequested, lease.account)
             }
             let lease = try await activeLease(id, in: table, by: call.context.deadline)
             return LeasedAccount(lease: lease, secret: password)

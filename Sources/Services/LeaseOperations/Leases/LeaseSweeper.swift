@@ -1,3 +1,4 @@
+import Audit
 import Cluster
 package import KeyModel
 import KeyReplication
@@ -117,7 +118,7 @@ package struct LeaseSweeper: Sendable {
             let writer = LeaseWriter(own: table, within: Self.timeForWrites)
             // The next pass goes on, so that one tenant's leases do not hold up those of the others.
             let end = ContinuousClock.now + Self.timeForWrites / 4
-            try await writer.edit(ids, outcome: "ended: \(expected.rawValue)", until: end) {
+            try await writer.edit(ids, outcome: .ended(expected), until: end) {
                 (lease, _) throws(KMSError) -> LeaseEdit? in
                 var validity: [TokenName: Bool] = [:]
                 guard try reasonToEnd(lease, at: runtime, knowing: &validity) == expected else { return nil }

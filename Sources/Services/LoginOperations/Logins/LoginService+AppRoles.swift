@@ -36,7 +36,7 @@ extension LoginService {
         try await core.serve(.createSecretId, in: context) { call in
             let runtime = try await core.admit(to: .tenant(placement, tenant), call: &call)
             let (role, generation) = try appRole(name, in: method, of: tenant, at: runtime, call: &call)
-            call.record.effect = "role id of \(method)/\(role.name) read"
+            call.record.effect = .read(.roleID(method: method, role: role.name))
             return try Self.id(of: role, generation: generation, in: method, of: tenant)
         }
     }
@@ -65,7 +65,7 @@ extension LoginService {
             let rowName = SecretIDRecord.name(method: method, digest: digest)
             let expiresAt = issued.seconds == 0 ? nil : core.wallClock() + issued.seconds * 1000
             try await ResourceTable(of: runtime, at: core).writeOnce("create secret id", call: &call) { transaction in
-                transaction.summary = "secret id \(issued.accessor) of \(method)/\(role.name) created"
+                transaction.summary = .secretIDCreated(accessor: issued.accessor, method: method, role: role.name)
                 if issued.uses == 0 {
                     try transaction.put(SecretIDRow(record), tenant: tenant, name: rowName, expiresAt: expiresAt)
                 } else {

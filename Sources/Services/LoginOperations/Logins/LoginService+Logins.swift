@@ -62,8 +62,9 @@ extension LoginService {
         defer { if let name = caller.countedSecretID { tokens.uses.leave(name) } }
         return try await core.serve(.login, in: context) { call in
             _ = try await tokens.admit(to: tenant, in: runtime.name, by: "login", call: &call)
-            let summary = "login by \(method.definition.kind) \(method.name) as \(Self.printable(caller.subject))"
-            call.record.effect = summary
+            let login = AccessEffect.Login(
+                kind: "\(method.definition.kind)", method: method.name, subject: Self.printable(caller.subject))
+            call.record.effect = .access(.login(login))
             try core.throttle(tenant: tenant, key: nil, now: monotonicNow(), call: &call)
             let secret = try TokenSecret.random(in: runtime.name, at: core)
             return try await ResourceTable(of: runtime, at: core).writeOnce("login", call: &call) { transaction in
@@ -71,7 +72,7 @@ extension LoginService {
                 if let name = caller.countedSecretID { try Self.spendSecretID(name, of: tenant, in: &transaction) }
                 let row = tokenRow(for: caller, as: principal, by: method)
                 let issued = try tokens.issue(row, as: secret, at: runtime, in: &transaction)
-                transaction.summary = "\(summary), token \(issued.lease.token.accessor)"
+                transaction.summary = .login(login, accessor: issued.lease.token.accessor)
                 return issued
             }
         }

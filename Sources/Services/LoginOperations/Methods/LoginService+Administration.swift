@@ -37,7 +37,7 @@ extension LoginService {
         -> StoredLoginMethod
     {
         try await core.serve(.manageCredentials, in: context) { call in
-            call.record.effect = "show login method"
+            call.record.effect = .read(.shown(.loginMethod))
             let (runtime, tenant) = try await credentials.admit(toTenant: scope, call: &call)
             return try described(name, of: tenant, at: runtime)
         }
@@ -48,7 +48,7 @@ extension LoginService {
         methods: [StoredLoginMethod], next: String?
     ) {
         try await core.serve(.manageCredentials, in: context) { call in
-            call.record.effect = "list login methods"
+            call.record.effect = .read(.listed(.loginMethods))
             let (runtime, tenant) = try await credentials.admit(toTenant: scope, call: &call)
             let page = try methods(of: tenant, after: token, limit: Self.pageSize, at: runtime)
             let next = page.count == Self.pageSize ? page.last?.name : nil
@@ -71,7 +71,7 @@ extension LoginService {
                 let present = try storedRoles(of: name, tenant: tenant, at: runtime)
                 guard role.isEmpty || present.contains(role) else { throw KMSError.noLoginRole }
                 try delete(roles: role.isEmpty ? present : [role], of: name, tenant: tenant, in: &transaction)
-                transaction.summary = role.isEmpty ? "login method removed" : "login role removed"
+                transaction.summary = .event(role.isEmpty ? .loginMethodRemoved : .loginRoleRemoved)
                 guard role.isEmpty else { return }
                 try transaction.delete(LoginMethodRow.self, tenant: tenant, name: name)
                 try transaction.delete(LoginKeysRow.self, tenant: tenant, name: name)
@@ -100,7 +100,7 @@ extension LoginService {
                 }
                 let isUnchanged =
                     try transaction.read(LoginKeysRow.self, tenant: tenant, name: name)?.value.body == row.body
-                transaction.summary = "keys of login method \(name) \(isUnchanged ? "unchanged" : "replaced")"
+                transaction.summary = .named(isUnchanged ? .loginKeysUnchanged : .loginKeysReplaced, name)
                 if !isUnchanged { try transaction.put(row, tenant: tenant, name: name) }
             }
             return (keys.keys.count, written.value != 0)
@@ -137,7 +137,7 @@ extension LoginService {
         }
         let row = LoginMethodRow(document: document)
         let isUnchanged = stored?.value.body == row.body && added.isEmpty && dropped.isEmpty
-        transaction.summary = "login method \(name) \(isUnchanged ? "unchanged" : "stored")"
+        transaction.summary = .named(isUnchanged ? .loginMethodUnchanged : .loginMethodStored, name)
         guard !isUnchanged else { return [] }
         try transaction.put(row, tenant: tenant, name: name)
         try delete(roles: dropped, of: name, tenant: tenant, in: &transaction)

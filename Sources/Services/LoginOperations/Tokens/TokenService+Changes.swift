@@ -21,7 +21,7 @@ extension TokenService {
     {
         try await core.serve(.useToken, in: context) { call in
             let token = try await find(reference, for: caller, call: &call).token
-            call.record.effect = "token \(token.accessor) looked up"
+            call.record.effect = .read(.token(accessor: token.accessor))
             return token
         }
     }
@@ -47,7 +47,7 @@ extension TokenService {
                 let renewal = row.lifetime.renewal(by: increment, createdAt: row.createdAt, now: now)
                 let renewed = try put(row, digest: digest, expiresAt: renewal.expiresAt, in: runtime.name, &transaction)
                 let seconds = renewed.secondsLeft(at: now)
-                transaction.summary = "token renewed"
+                transaction.summary = .event(.tokenRenewed)
                 return TokenLease(
                     token: renewed, seconds: seconds,
                     warnings: renewal.isCapped ? [TokenLifetime.warning(cappedTo: seconds)] : [])
@@ -65,7 +65,7 @@ extension TokenService {
                 throw KMSError(.invalidRequest, "batch tokens cannot be revoked, except by their accessor")
             }
             try await ResourceTable(of: runtime, at: core).writeOnce("revoke token", call: &call) { transaction in
-                transaction.summary = "token revoked"
+                transaction.summary = .event(.tokenRevoked)
                 if let digest = token.digest { return try delete(token, digest: digest, in: &transaction) }
                 guard let id = AccessKeyID(token.accessor),
                     let credential = try credentials.credential(id, of: .token, at: runtime)
@@ -99,11 +99,11 @@ extension TokenService {
                 }
                 var row = stored.value
                 guard row.usesLeft > 1 else {
-                    transaction.summary = token.isWrapping ? "wrapping token misused" : "last use of the token"
+                    transaction.summary = .event(token.isWrapping ? .wrappingTokenMisused : .tokenUsedUp)
                     return try delete(token, digest: digest, in: &transaction)
                 }
                 row.usesLeft -= 1
-                transaction.summary = "use of the token counted"
+                transaction.summary = .event(.tokenUseCounted)
                 try transaction.put(row, tenant: token.tenant, name: digest, expiresAt: stored.resource.expiresAt)
             }
         }

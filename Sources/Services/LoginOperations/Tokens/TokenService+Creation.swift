@@ -41,7 +41,7 @@ extension TokenService {
             let secret = try TokenSecret.random(in: runtime.name, at: core)
             var issued = try await ResourceTable(of: runtime, at: core).writeOnce("create token", call: &call) {
                 transaction in
-                transaction.summary = "child token created"
+                transaction.summary = .event(.childTokenCreated)
                 return try issue(row, as: secret, at: runtime, in: &transaction)
             }
             let seconds = issued.lease.seconds
@@ -91,7 +91,7 @@ extension TokenService {
             let secret = TokenSecret(digits: digits, in: runtime.name)
             let digest = try SecretDigest.of(secret.text)
             try await ResourceTable(of: runtime, at: core).writeOnce("activate token", call: &call) { transaction in
-                transaction.summary = "token of credential \(credential.id) stored"
+                transaction.summary = .named(.credentialTokenStored, "\(credential.id)")
                 guard try transaction.read(UserTokenRow.self, tenant: nil, name: digest) == nil else { return }
                 try transaction.put(
                     UserTokenRow(credential), tenant: nil, name: digest, expiresAt: credential.expiresAt)

@@ -36,7 +36,7 @@ extension TokenService {
                 try transaction.put(
                     WrappedAnswerRow(), tenant: creator.tenant, name: digest, storedBody: .replaced(sealed),
                     expiresAt: issued.lease.token.expiresAt)
-                transaction.summary = "answer wrapped behind token \(issued.lease.token.accessor)"
+                transaction.summary = .named(.answerWrapped, issued.lease.token.accessor)
                 return issued
             }
         }
@@ -57,7 +57,7 @@ extension TokenService {
                     let sealed = try await Self.storedAnswer(of: stored.resource, in: table)
                 else { throw KMSError.invalidWrappingToken }
                 try delete(token, digest: digest, in: &transaction)
-                transaction.summary = "answer behind token \(token.accessor) unwrapped"
+                transaction.summary = .named(.answerUnwrapped, token.accessor)
                 return try Self.open(sealed, under: secret)
             }
         }

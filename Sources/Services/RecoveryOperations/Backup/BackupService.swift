@@ -30,7 +30,7 @@ package final class BackupService: Sendable {
         var listing: BackupListing
         /// Each is encrypted to its custodian.
         var shares: [[UInt8]] = []
-        var summary = ""
+        var summary = AuditEffect.empty
         var issuedAt: Int64 = 0
     }
 
@@ -86,7 +86,7 @@ package final class BackupService: Sendable {
                 manifest.sharesLocation = shares
                 manifest.founding = image.epochs.first.map { Hexadecimal.encode($0.keyCheckValue) }
             }
-            call.record.effect = "backup \(manifest.id) begun: to \(location), shares to \(shares)"
+            call.record.effect = .backup(.begun(backup: manifest.id, location: location, sharesLocation: shares))
             let issue = BackupCommand.issueShares(
                 epochs.map(\.number), custodians: manifest.custodians, locations: [location, shares])
             try await core.proposer.propose(.backup(issue), idempotencyKey: [], call: &call)
@@ -101,7 +101,10 @@ package final class BackupService: Sendable {
                 listing: BackupListing(manifest, of: BackupPlaintexts(federation: part.plaintexts, runs: runs)))
             let escrows = issued.escrows.filter { epochs.map(\.keyCheckValue).contains($0.checkValue) }
             source.issuedAt = escrows.map(\.lastBackupAt).min() ?? 0
-            source.summary = "backup \(manifest.id) is whole: \(manifest.keys) keys, at \(location)\(part.caveat)"
+            source.summary = .backup(
+                .finished(
+                    backup: manifest.id, keys: manifest.keys, location: location,
+                    hasConfirmedRevocations: part.isConfirmed))
             source.shares = try self.shares(of: keys, for: manifest, image: image, issued: issued)
             let cipher = BackupCipher(epochKey: keys[keys.count - 1])
             repeat {
@@ -123,7 +126,7 @@ package final class BackupService: Sendable {
             try await Self.list(&source, for: step, under: cipher)
             let listing = source.listing
             sessions.replace(session, with: source, where: { $0.listing.listedRuns < listing.listedRuns })
-            call.record.effect = "backup \(listing.manifest.id): \(listing.manifest.chunks.count) chunks listed"
+            call.record.effect = .read(.backupChunks(backup: listing.manifest.id, count: listing.manifest.chunks.count))
             return try Self.plan(of: source, as: session, under: cipher)
         }
     }
@@ -142,14 +145,14 @@ package final class BackupService: Sendable {
         return Contents(image: taken.image, bodies: bodies, resources: taken.resources)
     }
 
-    /// Notes the federation's chunks in a manifest that has room for them. `caveat` is for the audit record.
+    /// Notes the federation's chunks in a manifest that has room for them. `isConfirmed` is for the audit record.
     private func federationPart(
         of manifest: inout BackupManifest
-    ) async -> (plaintexts: [[UInt8]], caveat: String) {
-        guard manifest.format == 2 else { return ([], "") }
+    ) async -> (plaintexts: [[UInt8]], isConfirmed: Bool) {
+        guard manifest.format == 2 else { return ([], true) }
         let part = await federation.chunks()
         manifest.federationChunks = part.plaintexts.count
-        return (part.plaintexts, part.isConfirmed ? "" : "; no quorum has confirmed its revocations")
+        return (part.plaintexts, part.isConfirmed)
     }
 
     private static func list(_ source: inout Source, for time: Duration, under cipher: BackupCipher) async throws {
@@ -199,7 +202,7 @@ package final class BackupService: Sendable {
             let chunk: [UInt8] = try await Self.offload(to: .operations, for: source.runtime, cost: Self.chunkCost) {
                 try cipher.seal(source.listing.plaintext(ofChunk: number))
             }
-            call.record.effect = "chunk \(number)"
+            call.record.effect = .read(.backupChunk(number))
             call.record.bytesOut = UInt64(chunk.count)
             return chunk
         }

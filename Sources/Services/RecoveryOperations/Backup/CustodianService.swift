@@ -29,7 +29,7 @@ package struct CustodianService: Sendable {
     ) async throws(KMSError) -> BackupStatus {
         try await manageBackups(
             of: placement, by: .setCustodians(custodians.sorted { $0.principal < $1.principal }, required: required),
-            effect: "custodians: \(required) of [\(custodians.map(\.principal).joined(separator: ", "))]",
+            effect: .custodiansSet(required: required, members: custodians.map(\.principal)),
             idempotencyKey: idempotencyKey, in: context)
     }
 
@@ -38,10 +38,13 @@ package struct CustodianService: Sendable {
         _ location: String, jurisdictions: [String], of placement: String, idempotencyKey: [UInt8],
         in context: RequestContext
     ) async throws(KMSError) -> BackupStatus {
-        let effect = jurisdictions.isEmpty ? "removed" : "is under \(jurisdictions.joined(separator: ", "))"
+        let effect: BackupEffect =
+            jurisdictions.isEmpty
+            ? .destinationRemoved(location: location)
+            : .destinationSet(location: location, jurisdictions: jurisdictions)
         return try await manageBackups(
             of: placement, by: .setDestination(location, jurisdictions: jurisdictions.sorted()),
-            effect: "destination \(location) \(effect)", idempotencyKey: idempotencyKey, in: context)
+            effect: effect, idempotencyKey: idempotencyKey, in: context)
     }
 
     /// Records that a custodian has no share of an epoch key any more: the caller, or one whom an operator vouches for.
@@ -52,7 +55,7 @@ package struct CustodianService: Sendable {
         let name = custodian ?? context.principal
         return try await manageBackups(
             of: placement, by: .confirmWipe(checkValue: checkValue, custodian: name),
-            effect: "share of epoch key \(Hexadecimal.encode(checkValue.prefix(16))) wiped by \(name)",
+            effect: .shareWiped(checkValue: Array(checkValue.prefix(16)), custodian: name),
             idempotencyKey: idempotencyKey, in: context)
     }
 
@@ -72,7 +75,7 @@ package struct CustodianService: Sendable {
         }
         return try await manageBackups(
             of: placement, by: .reportShares(present: present, missing: missing),
-            effect: "shares reported: \(present.count) present, \(missing.count) missing",
+            effect: .sharesReported(present: present.count, missing: missing.count),
             idempotencyKey: idempotencyKey, in: context)
     }
 
@@ -85,7 +88,7 @@ package struct CustodianService: Sendable {
         return try await core.serve(action, in: context) { call in
             let runtime = try await core.admitToPlacement(placement, call: &call)
             if interval == 0 { try FeatureLevel.require(FeatureLevel.safeRestores, inForce: runtime.view.featureLevel) }
-            call.record.effect = interval == 0 ? "no backups are expected" : "backups are expected every \(interval) ms"
+            call.record.effect = .backup(.expected(everyMilliseconds: interval))
             if runtime.view.backupSettings.interval != interval {
                 let command = BackupCommand.completeBackup(issuedAt: 0, interval: interval)
                 try await core.proposer.propose(.backup(command), idempotencyKey: idempotencyKey, call: &call)
@@ -103,13 +106,13 @@ package struct CustodianService: Sendable {
     {
         try await core.serve(.createBackup, in: context) { call in
             let runtime = try await core.admitToPlacement(placement, call: &call)
-            call.record.effect = "retention of backups read"
+            call.record.effect = .read(.shown(.backupRetention))
             return BackupRetention(runtime.view.image(), cluster: core.clusterID, now: core.wallClock())
         }
     }
 
     private func manageBackups(
-        of placement: String, by command: BackupCommand, effect: String, idempotencyKey: [UInt8],
+        of placement: String, by command: BackupCommand, effect: BackupEffect, idempotencyKey: [UInt8],
         in context: RequestContext
     ) async throws(KMSError) -> BackupStatus {
         try await core.serve(.manageBackups, in: context) { call in
@@ -125,7 +128,7 @@ package struct CustodianService: Sendable {
                 let target = AccessTarget(placement: runtime.name)
                 try core.authorize(target, call: &call)
             }
-            call.record.effect = effect
+            call.record.effect = .backup(effect)
             try await core.proposer.propose(.backup(command), idempotencyKey: idempotencyKey, call: &call)
             return BackupStatus(runtime.view)
         }

@@ -29,12 +29,12 @@ extension RecoveryService {
             }
             try FeatureLevel.require(
                 FeatureLevel.safeRestores, inForce: core.directory.state.cluster?.featureLevel ?? 0)
-            call.record.effect = "plan of an adoption"
+            call.record.effect = .restore(.adoptionPlanned)
             try await confirmOwnDirectory()
             guard let adoption = await adoption(of: runtime) else { return AdoptionPlan() }
             var plan = try await plan(adoption, at: runtime)
             guard !isRehearsal else { return plan }
-            call.record.effect = "adoption of group \(adoption.group.id) on \(plan.voters.joined(separator: ", "))"
+            call.record.effect = .restore(.adopted(group: adoption.group.id, voters: plan.voters))
             try await core.proposer.proposeToDirectory(.adoptGroup(adoption), in: context)
             plan.isDone = true
             return plan

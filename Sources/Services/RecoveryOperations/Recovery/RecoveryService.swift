@@ -55,9 +55,10 @@ package final class RecoveryService: Sendable {
                         + "receipts will wait until it is wiped or attested as destroyed"
                 }
             }
-            let verb = request.shownIndex == nil ? "plan" : "recovery"
-            call.record.effect = "\(verb) from entry \(best.log.last.index.rawValue) of \(best.node)"
-            call.record.effect += ", lost: \(plan.lost.joined(separator: ", ")), approved by: \(plan.approvedBy)"
+            var recovery = RestoreEffect.Recovery(
+                request.shownIndex == nil ? .planned : .begun, index: best.log.last.index.rawValue, survivor: best.node,
+                lost: plan.lost, approvedBy: plan.approvedBy)
+            call.record.effect = .restore(.recovery(recovery))
             guard let shownIndex = request.shownIndex else { return plan }
             guard best.node == core.node, best.log.last.index.rawValue == shownIndex else {
                 throw KMSError(
@@ -76,7 +77,8 @@ package final class RecoveryService: Sendable {
             } else {
                 try await recoverDirectory(survey, request, in: context)
             }
-            call.record.effect += ", done"
+            recovery.stage = .done
+            call.record.effect = .restore(.recovery(recovery))
             plan.isDone = true
             return plan
         }

@@ -90,20 +90,20 @@ struct FederationRestore: Sendable {
     func carryOut(
         _ plan: FederationRestorePlan, of backup: String, at runtime: PlacementRuntime, in context: RequestContext
     ) async throws(KMSError) {
-        var steps: [(body: DirectoryCommand.Body, action: Action, effects: [String])] = []
+        var steps: [(body: DirectoryCommand.Body, action: Action, effects: [AuditEffect])] = []
         // An entry has 64 KiB, and a revocation up to 720 bytes.
         for part in plan.revocations.parts(of: 64) {
-            let effects = part.map { "revoke \($0.subject)" }
+            let effects = part.map { AuditEffect.federation(.revoked(subject: $0.subject)) }
             steps.append((.restoreFederation(revocations: part, lostStores: []), .manageNodes, effects))
         }
         for part in plan.lostStores.parts(of: 1024) {
-            let effect = "disks from before backup \(backup) are turned away"
+            let effect = AuditEffect.restore(.olderDisksTurnedAway(backup: backup))
             steps.append((.restoreFederation(revocations: [], lostStores: part), .manageNodes, [effect]))
         }
         for (place, policy) in plan.policies.enumerated() where plan.installsPolicies {
             let body = DirectoryCommand.Body.restorePolicy(
                 policy, backup: backup, isLast: place + 1 == plan.policies.count)
-            steps.append((body, .putPolicy, ["policy \(policy.name) restored from backup \(backup)"]))
+            steps.append((body, .putPolicy, [.access(.policyRestored(name: policy.name, backup: backup))]))
         }
         var last: UInt64?
         for step in steps {
@@ -114,7 +114,7 @@ struct FederationRestore: Sendable {
     }
 
     private func record(
-        _ effects: [String], as action: Action, of body: DirectoryCommand.Body, in context: RequestContext
+        _ effects: [AuditEffect], as action: Action, of body: DirectoryCommand.Body, in context: RequestContext
     ) async throws(KMSError) {
         let records = effects.map { effect in
             var record = core.begin(action, in: context).record

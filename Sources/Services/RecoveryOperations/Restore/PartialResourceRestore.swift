@@ -186,7 +186,7 @@ struct PartialResourceRestore: Sendable {
         try await core.serve(.restoreBackup, in: context) { call in
             call.allow(at: runtime, by: rules)
             call.record.tenant = scope.tenant.rawValue
-            call.record.effect = ResourceChange.effect(summary: "added from backup \(scope.backup)")
+            call.record.effect = .resource(.changed(.named(.addedFromBackup, scope.backup)))
             try await core.proposer.propose(command(entries.last), idempotencyKey: [], call: &call)
         }
     }

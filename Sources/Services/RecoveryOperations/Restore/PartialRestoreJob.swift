@@ -207,8 +207,7 @@ actor PartialRestoreJob {
             call.allow(at: runtime, by: rules)
             call.record.describe(part.name)
             call.record.keyID = part.id.bytes
-            let numbers = part.versions.map { "\($0.number)" }.joined(separator: ",")
-            call.record.effect = "versions \(numbers) added from backup \(scope.backup)"
+            call.record.effect = .restore(.versionsAdded(part.versions.map(\.number), backup: scope.backup))
             let step = RestoreStep.add(part, grants: grants, backup: scope.backup)
             try await core.proposer.propose(.backup(.restoration(step)), idempotencyKey: [], call: &call)
         }

@@ -24,10 +24,10 @@ extension RestoreService {
             let present = try authorize(scope, at: runtime, call: &call)
             let changes = try Self.changes(changes, limit: Self.maximumChangeBytes)
             let released = try shares.map(EpochShare.init(file:))
-            let custodians = Set(released.map(\.label.custodian)).sorted().joined(separator: ", ")
-            let kind = isRehearsal ? "rehearsal of a partial restore" : "partial restore"
-            call.record.effect = "\(kind) from backup \(manifest.id) begun, shares: [\(custodians)]"
-            if !changes.isEmpty { call.record.notes.append("with \(changes.count) later changes") }
+            let custodians = Set(released.map(\.label.custodian)).sorted()
+            call.record.effect = .restore(
+                .partBegun(backup: manifest.id, custodians: custodians, isRehearsal: isRehearsal))
+            if !changes.isEmpty { call.record.notes.append(.restore(.withLaterChanges(count: changes.count))) }
             let source = try RestoreSource(
                 file, shares: released, for: present.placement, at: runtime, of: core, nodeKeys: keys)
             var started = StartedRestore(session: try core.randomBytes(16))
@@ -56,7 +56,7 @@ extension RestoreService {
             let job = try partialSessions.find(session, for: context)
             call.allow(at: job.runtime, by: ["session"])
             call.record.tenant = job.scope.tenant.rawValue
-            call.record.effect = "chunk \(number) of backup \(job.scope.backup)"
+            call.record.effect = .restore(.chunk(number, backup: job.scope.backup))
             call.record.bytesIn = UInt64(chunk.count)
             return try await job.take(chunk, as: number, in: context)
         }

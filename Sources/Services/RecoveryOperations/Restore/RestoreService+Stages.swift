@@ -45,22 +45,21 @@ extension RestoreService {
             try FeatureLevel.require(FeatureLevel.safeRestores, inForce: runtime.view.featureLevel)
             var step: RestoreStep?
             switch request {
-            case .describe: call.record.effect = "state of the restore read"
+            case .describe: call.record.effect = .read(.shown(.restoreState))
             case .abandon:
-                call.record.effect = "restore abandoned"
+                call.record.effect = .restore(.abandoned)
                 try await core.proposer.abandonRestore(
                     attempt, for: nil, at: runtime, idempotencyKey: idempotencyKey, call: &call)
             case .redo(let texts):
                 let changes = try Self.changes(texts, limit: RepeatedChange.longestList)
                 try await closeIfHeld(runtime, attempt: attempt, call: &call)
-                call.record.effect =
-                    RepeatedChange.effectPrefix + changes.map(\.text).joined(separator: RepeatedChange.separator)
+                call.record.effect = .restore(.repeated(changes))
                 step = .redo(changes, attempt: attempt)
             case .finishRedo:
-                call.record.effect = "redo ended"
+                call.record.effect = .restore(.redoEnded)
                 step = .finishRedo(attempt: attempt)
             case .open:
-                call.record.effect = "placement opened"
+                call.record.effect = .restore(.opened)
                 step = .open(attempt: attempt)
             }
             if let step {
@@ -100,7 +99,7 @@ extension RestoreService {
         guard let held = runtime.view.placement?.restoration, held.stage == .held, held.attempt == attempt else {
             return
         }
-        call.record.effect = "placement closed for the redo"
+        call.record.effect = .restore(.closedForRedo)
         let step = RestoreStep.close(held.origin, Restoration.Opening(redoes: true, holds: true))
         try await core.proposer.propose(.backup(.restoration(step)), idempotencyKey: [], call: &call)
     }

@@ -105,9 +105,9 @@ package final class RestoreService: Sendable {
             let runtime = try await core.enter(.placement(PlacementName(manifest.placement)), call: &call)
             let placement = try authorize(options.action, at: runtime, call: &call)
             let released = try shares.map(EpochShare.init(file:))
-            let custodians = Set(released.map(\.label.custodian)).sorted().joined(separator: ", ")
-            let kind = options.mode == .real ? "restore" : "rehearsal"
-            call.record.effect = "\(kind) of backup \(manifest.id) begun, shares: [\(custodians)]"
+            let custodians = Set(released.map(\.label.custodian)).sorted()
+            call.record.effect = .restore(
+                .begun(backup: manifest.id, custodians: custodians, isRehearsal: options.mode != .real))
             let source = try RestoreSource(
                 file, shares: released, for: placement, at: runtime, of: core, nodeKeys: keys)
             var started = StartedRestore()
@@ -148,7 +148,7 @@ package final class RestoreService: Sendable {
         _ chunk: [UInt8], as number: Int, of session: [UInt8], in context: RequestContext
     ) async throws(KMSError) {
         try await continued(session, in: context) { job, call in
-            call.record.effect = "chunk \(number) of backup \(job.source.manifest.id)"
+            call.record.effect = .restore(.chunk(number, backup: job.source.manifest.id))
             call.record.bytesIn = UInt64(chunk.count)
             try await job.take(chunk, as: number, in: context)
         }
@@ -160,7 +160,7 @@ package final class RestoreService: Sendable {
             try await job.checkWhole()
             let manifest = job.source.manifest
             let isReal = job.options.mode == .real
-            call.record.effect = "backup \(manifest.id) \(isReal ? "restored" : "rehearsed"): \(manifest.keys) keys"
+            call.record.effect = .restore(.finished(backup: manifest.id, keys: manifest.keys, isRehearsal: !isReal))
             var finished = FinishedRestore(versions: await job.versions)
             finished.resources = await job.resourceCounts
             if job.options.mode == .rehearsal {

@@ -144,7 +144,7 @@ struct RestoreStart: Sendable {
         if step == .replace {
             // A rehearsal compares the rows with the backup's, but a caller need not make one.
             if present?.hasReplaceableSurvivor == true { try await remnants.keep(runtime.group, of: runtime.name) }
-            let effect = exchange(&call.record.effect, with: "rows given up for backup \(origin.backup)")
+            let effect = exchange(&call.record.effect, with: .restore(.rowsGivenUp(forBackup: origin.backup)))
             let replacement = Restoration.Replacement(backup: origin.backup, position: origin.position)
             try await core.proposer.abandonRestore(seen, for: replacement, at: runtime, idempotencyKey: [], call: &call)
             call.record.effect = effect

@@ -31,7 +31,7 @@ extension SecretService {
                     throw KMSError(.quotaExceeded, "a tenant has at most \(Self.maximumRules) rules: remove one first")
                 }
                 try transaction.put(rule, tenant: tenant, name: name)
-                transaction.summary = "rule \(name) of \(tenant) \(isNew ? "added" : "replaced") with \(rule.words)"
+                transaction.summary = .secretRuleStored(rule.audited(as: name), tenant: tenant.rawValue, isNew: isNew)
             }
             return Written(NamedSecretRule(name: name, rule: rule), token: written.token)
         }
@@ -51,7 +51,7 @@ extension SecretService {
                     throw KMSError.noRule(name, of: tenant, in: runtime.name)
                 }
                 try transaction.delete(SecretRule.self, tenant: tenant, name: name)
-                transaction.summary = "rule \(name) of \(tenant) removed"
+                transaction.summary = .secretRuleRemoved(name, tenant: tenant.rawValue)
             }
             return written.token
         }
@@ -62,7 +62,7 @@ extension SecretService {
         try await core.serve(.manageSecretRules, in: context) { call in
             let (runtime, tenant) = try await admitToRules(of: scope, reading: .quorumIfAvailable, call: &call)
             try core.requireWithinMaximumStaleness(runtime, now: monotonicNow())
-            call.record.effect = "rules listed"
+            call.record.effect = .read(.listed(.secretRules))
             // The restore of a tenant can bring more rules than puts can.
             let stored = try ResourceTable(of: runtime, at: core).list(
                 SecretRule.self, tenant: tenant, limit: 16 * Self.maximumRules)
@@ -91,7 +91,7 @@ extension SecretService {
 
 extension SecretRule {
     /// What an audit record says of the rule.
-    var words: String { "length \(length) and \(bits) bits" }
+    func audited(as name: String) -> SecretEffect.Rule { SecretEffect.Rule(name: name, length: length, bits: bits) }
 }
 
 extension KMSError {

@@ -20,7 +20,7 @@ extension SecretService {
             try core.authorize(target, call: &call)
             try core.requireWithinMaximumStaleness(runtime, now: monotonicNow())
             try core.throttle(tenant: scope.tenant, key: nil, now: monotonicNow(), call: &call)
-            call.record.effect = "schedules listed"
+            call.record.effect = .read(.listed(.secretSchedules))
             let last = after.map { ResourceID(secretSchedule: $0.path, of: $0.tenant) }
             let query = scope.tenant.map { ResourceQuery.named(.secretSchedule, tenant: $0, prefix: scope.path ?? "") }
             let elapsed = runtime.view.lifecycle.elapsed
@@ -56,7 +56,7 @@ extension SecretService {
                         "\(name) has no schedule: see `claviger secret schedule list \(name.placement)/\(name.tenant)`")
                 }
                 try transaction.delete(SecretSchedule.self, tenant: name.tenant, name: name.path)
-                transaction.summary = "schedule stopped"
+                transaction.summary = .event(.scheduleStopped)
             }
             return written.token
         }

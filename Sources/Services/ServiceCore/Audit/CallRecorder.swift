@@ -72,7 +72,7 @@ package final class CallRecorder: Sendable {
             && record.traceParent == nil
         // No sum can stand for an effect, such as the digest of a signed receipt. While the log fails, this call must
         // be refused like all others.
-        return isAnonymousRead && record.effect.isEmpty && !audit.statistics.isFailing
+        return isAnonymousRead && record.effectText.isEmpty && !audit.statistics.isFailing
     }
 
     private func writeSummedUp(_ record: AuditRecord) async throws(AuditError) {

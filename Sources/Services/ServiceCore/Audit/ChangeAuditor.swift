@@ -1,5 +1,4 @@
 package import Audit
-import Bytes
 package import Cluster
 import KeyModel
 package import KeyReplication
@@ -148,9 +147,7 @@ package final class ChangeAuditor: Sendable {
         skipping written: Set<AuditedChange>
     ) {
         if let gap = batch.gap {
-            let effect =
-                "entries \(gap.lowerBound) to \(gap.upperBound) of group \(cursor.group.rawValue) have no rows here: "
-                + "they came by a snapshot, or a recovery dropped them"
+            let effect = AuditEffect.node(.gap(entries: gap, group: cursor.group.rawValue))
             rows.append(EncodedRecord(ownRecord("audit.gap", in: cursor.placement, effect: effect)))
         }
         for change in batch.changes {
@@ -167,7 +164,8 @@ package final class ChangeAuditor: Sendable {
         let body = change.command.body
         let notes = change.facts?.auditNotes ?? body.auditNotesWithoutFacts
         let details = body.auditDetails
-        let isComplete = notes.isEmpty && details.isEmpty && !CarriedRecord.mayLackNotes(change.header.auditRecord)
+        let lacksNotes = AuditRecord.mayLackNotes(carried: change.header.auditRecord)
+        let isComplete = notes.isEmpty && details.isEmpty && !lacksNotes
         if isComplete, let outcome = change.outcome, outcome.refusal == nil, outcome.secretVersion == nil,
             let patched = EncodedRecord(patching: change.header.auditRecord, change: place, keyID: keyID)
         {
@@ -175,9 +173,11 @@ package final class ChangeAuditor: Sendable {
         }
         var record =
             AuditRecordCodec.decode(change.header.auditRecord)?.record
-            ?? ownRecord("audit.unreadable", in: placement, effect: "a change by \(change.header.principal)")
+            ?? ownRecord(
+                "audit.unreadable", in: placement, effect: .node(.unreadableChange(principal: change.header.principal)))
         record.change = place
-        CarriedRecord.restoreNotes(of: body, in: &record)
+        // A caller's reason may end like the mark of missing notes, but the notes of such a command always fit.
+        if lacksNotes, !body.mayHaveReason { record.restoreNotes(body.auditNotes) }
         if change.outcome?.refusal == nil { record.notes += notes }
         record.details = details
         if let keyID { record.keyID = keyID }
@@ -187,7 +187,7 @@ package final class ChangeAuditor: Sendable {
         return record.expanded.map { EncodedRecord($0) }
     }
 
-    private func ownRecord(_ action: String, in placement: String, effect: String) -> AuditRecord {
+    private func ownRecord(_ action: String, in placement: String, effect: AuditEffect) -> AuditRecord {
         var record = AuditRecord(
             time: Timestamp.now().nanoseconds, action: action, decision: .allow, outcome: .done,
             node: configuration.node, region: configuration.region)
@@ -201,23 +201,23 @@ extension AuditRecord {
     /// Notes how the call was refused.
     mutating func refuse(_ error: KMSError) {
         outcome = AuditOutcome(error.code)
-        guard let request = Self.pendingRequest(in: error) else { return }
-        effect = effect.isEmpty ? request : "\(request): \(effect)"
+        if let wait = wait(after: error) { markAsWaiting(wait) }
     }
 
     /// What a record says of the approval that a call waits for. Records keep these words when messages change.
-    private static func pendingRequest(in error: KMSError) -> String? {
+    private func wait(after error: KMSError) -> AuditEffect? {
         switch error.reason {
         case .approvalPending(let requests):
-            requests.first.map {
-                "request \(Hexadecimal.encode($0.id)) has \($0.approvals) of \($0.required) approvals"
-            }
+            guard let request = requests.first else { return nil }
+            let wait = CallEffect.Wait.request(request.id, approvals: request.approvals, required: request.required)
+            return .call(.awaiting(wait, leadsIn: false))
         case .recoveryApprovalPending(let approvals, let required):
-            "the recovery has \(approvals) of \(required) approvals"
+            return .call(.awaiting(.recovery(approvals: approvals, required: required), leadsIn: false))
         default:
             // At the feature levels of release 0.2, the outcome is only a sentence. That sentence is frozen in
-            // `ReleasedSentences`, and has the words above before its first colon.
-            error.code == .approvalRequired ? String(error.message.prefix { $0 != ":" }) : nil
+            // `ReleasedSentences`, and has the words of the record before its first colon.
+            guard error.code == .approvalRequired else { return nil }
+            return AuditEffect(parsing: String(error.message.prefix { $0 != ":" }), action: action)
         }
     }
 }

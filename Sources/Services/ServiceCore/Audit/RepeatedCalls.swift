@@ -1,5 +1,4 @@
 package import Audit
-import Telemetry
 
 /// Sums up the records of calls that are made again and again: the first has a record of its own, and after that one
 /// record in every `window` stands for all equal calls since the one before.
@@ -35,7 +34,7 @@ package struct RepeatedCalls: Sendable {
         init(_ record: AuditRecord) {
             let host = record.source.lastIndex(of: ":").map { String(record.source[..<$0]) } ?? record.source
             caller = [record.principal, record.authentication, host, record.door]
-            key = [record.action, record.placement, record.tenant, record.keyName] + record.notes
+            key = [record.action, record.placement, record.tenant, record.keyName] + record.notes.map(\.text)
             keyID = record.keyID
             decision = record.decision
             rules = record.rules
@@ -94,7 +93,7 @@ package struct RepeatedCalls: Sendable {
     private static func entry(_ series: Series) -> Entry {
         var record = series.last
         if series.count > 1 {
-            record.effect = "repeated \(series.count) times since \(Timestamp(nanoseconds: series.since).text)"
+            record.effect = .call(.repeated(times: series.count, since: series.since / 1_000_000))
         }
         return Entry(record: record, count: series.count, since: series.since)
     }

@@ -130,7 +130,7 @@ extension NodeCore {
         }
         guard let refusal else { return }
         let limit = "the \(refusal.limit.scope.noun)'s limit of \(refusal.limit.rate) calls a second"
-        call.record.effect = "refused by \(limit)"
+        call.record.effect = .call(.throttled(refusal.limit.scope, rate: refusal.limit.rate))
         throw KMSError(
             reason: .rateLimited(refusal.limit.scope, retryAfterMilliseconds: refusal.waitMilliseconds),
             "\(limit) is reached; retry in \(refusal.waitMilliseconds) ms")

@@ -20,12 +20,12 @@ final class ResolvedName: Sendable {
     let sent: KeyName
     let key: KeyName
     /// What the call's record says besides naming the key.
-    let note: String
+    let note: AuditEffect
 
     init(sent: KeyName, key: KeyName, noun: String) {
         self.sent = sent
         self.key = key
-        note = "through \(noun) \(sent.key)"
+        note = .call(.through(noun: noun, name: sent.key))
     }
 }
 

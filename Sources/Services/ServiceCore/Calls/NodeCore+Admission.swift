@@ -133,7 +133,7 @@ extension NodeCore {
             return key
         }
         if let aliases = call.context.resolvedAliases, let alias = found.flatMap({ aliases[$0.id] }) {
-            call.record.notes = ["through alias \(alias)"]
+            call.record.notes = [.call(.through(noun: "alias", name: "\(alias)"))]
         }
         if found == nil, retriesIfAbsent { call.retryAfterQuorumRead(of: runtime.name) }
         try authorize(AccessTarget(name, tags: found?.tags ?? []), context: context, call: &call)

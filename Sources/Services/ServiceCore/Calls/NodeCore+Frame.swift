@@ -1,4 +1,4 @@
-import Audit
+package import Audit
 package import KeyModel
 import KeyReplication
 package import TraceContext
@@ -76,7 +76,7 @@ extension NodeCore {
             case .unwritten: true
             case .omitted: error != nil
             case .inLogEntry(let logged):
-                logged != (error.map { AuditOutcome($0.code) } ?? .done) || !CarriedRecord.canCarry(call)
+                logged != (error.map { AuditOutcome($0.code) } ?? .done) || !call.isCarriedWhole
             }
         if let error {
             call.record.refuse(error)
@@ -84,7 +84,7 @@ extension NodeCore {
             failures.report(error, during: call.record.action, in: call.context)
         }
         if call.context.isDryRun {
-            call.record.effect = call.record.effect.isEmpty ? "dry run" : "dry run; \(call.record.effect)"
+            call.record.markAsDryRun()
             call.record.bytesOut = 0
         }
         call.record.latencyNanoseconds = monotonicNow() &- call.context.receivedAt
@@ -93,7 +93,7 @@ extension NodeCore {
 
     /// Sets an effect that only the outcome of a change tells. If the record has left with its log entry, this node
     /// adds a second one, for which nobody waits.
-    package func amend(_ call: inout Call, effect: String) {
+    package func amend(_ call: inout Call, effect: AuditEffect) {
         call.record.effect = effect
         guard call.isRecordInLog else { return }
         // The call succeeds although its last entry may have been refused, and the second record says so.

@@ -1,4 +1,4 @@
-import Audit
+package import Audit
 import KeyCrypto
 package import KeyModel
 
@@ -6,13 +6,11 @@ package import KeyModel
 package struct RefusedCall: Sendable {
     let action: Action
     let subject: String
-    let effect: String
 
     /// `subject` is the placement, `placement/tenant` or key that the request names. It need not be well-formed.
-    package init(_ action: Action, subject: String, effect: String) {
+    package init(_ action: Action, subject: String) {
         self.action = action
         self.subject = subject
-        self.effect = effect
     }
 
     /// The placement that a ciphertext names; empty for bytes that are no ciphertext.
@@ -25,11 +23,11 @@ extension NodeCore {
     /// Writes the record of a refusal. The completion comes once, from any thread, with the error that the caller is to
     /// get: the refusal, or `auditUnavailable`.
     package func record(
-        _ refused: RefusedCall, with error: KMSError, in context: RequestContext,
+        _ refused: RefusedCall, as effect: AuditEffect, with error: KMSError, in context: RequestContext,
         completion: @escaping @Sendable (KMSError) -> Void
     ) {
         var call = beginUndecided(refused.action, about: refused.subject, in: context)
-        call.record.effect = refused.effect
+        call.record.effect = effect
         if context.foreignCaller != nil, error.code == .permissionDenied {
             call.record.decision = .deny
             call.record.rules = ["partner"]

@@ -48,39 +48,11 @@ extension AuditedChange {
     package init(seenByCallerAt token: ConsistencyToken) { self.init(group: token.group, term: 0, index: token.index) }
 }
 
-/// A call's record as a log entry carries it: one record of the released format, which holders of 0.2 copy as it is.
-enum CarriedRecord {
-    /// Ends an effect whose notes did not fit. Newer holders put the notes in its place.
-    private static let mark = "; the rest is too long for this record"
-
-    /// Whether the entry has all of the effect and the rules. If not, the serving node writes a record of its own.
-    static func canCarry(_ call: Call) -> Bool {
-        let record = call.record
+extension Call {
+    /// Whether the log entry has all of the call's record. If not, the serving node writes a record of its own.
+    var isCarriedWhole: Bool {
         // Holders derive notes that did not fit from the command, which has only the key's own name.
-        let losesName = call.resolvedName != nil && record.effectWithNotes.utf8.count > AuditRecordCodec.textLimit
-        return !losesName && record.effect.utf8.count <= effectLimit && record.rules.count <= AuditRecordCodec.ruleLimit
+        let losesName = resolvedName != nil && record.effectWithNotes.utf8.count > AuditRecordCodec.textLimit
+        return !losesName && record.fitsLogEntry
     }
-
-    static func encode(_ record: AuditRecord) -> [UInt8] {
-        var carried = record
-        carried.effect = record.effectWithNotes
-        if carried.effect.utf8.count > AuditRecordCodec.textLimit {
-            carried.effect = AuditRecord.shortened(record.effect, to: effectLimit) + (record.notes.isEmpty ? "" : mark)
-        }
-        return AuditRecordCodec.encode(carried, sequence: 0)
-    }
-
-    /// The effect is the last field of the bytes.
-    static func mayLackNotes(_ bytes: [UInt8]) -> Bool { bytes.suffix(mark.utf8.count).elementsEqual(mark.utf8) }
-
-    static func restoreNotes(of body: KeyCommand.Body, in record: inout AuditRecord) {
-        let effect = Array(record.effect.utf8)
-        // A caller's reason may end like the mark, but the notes of such a command always fit.
-        if case .lifecycle = body { return }
-        guard mayLackNotes(effect), !body.auditNotes.isEmpty else { return }
-        record.effect = String(decoding: effect.dropLast(mark.utf8.count), as: UTF8.self)
-        record.notes = body.auditNotes
-    }
-
-    private static var effectLimit: Int { AuditRecordCodec.textLimit - mark.utf8.count }
 }

@@ -66,7 +66,7 @@ package struct Proposer: Sendable {
         // While the audit log fails, the call has to write its own record, and is refused like all others.
         if holdersWriteRecords, !core.audit.statistics.isFailing {
             call.record.latencyNanoseconds = monotonicNow() &- call.context.receivedAt
-            header.auditRecord = CarriedRecord.encode(call.record)
+            header.auditRecord = call.record.carried
         }
         return CommandEntry(body, header: header, at: runtime)
     }

@@ -33,7 +33,7 @@ extension ResourceTable {
                     let outcome = await earlierOutcome(of: idempotency, about: id, in: call.context),
                     let earlier = try? Self.generation(of: outcome, at: runtime.appliedToken)
                 else { throw error }
-                call.record.effect = "retry of a change that was made before"
+                call.record.effect = .call(.retry)
                 return earlier
             }
             do throws(KMSError) {
@@ -49,7 +49,7 @@ extension ResourceTable {
         _ transaction: ResourceTransaction, idempotency: Idempotency, wrapGuard: UInt64, call: inout Call
     ) async throws(KMSError) -> Written<UInt64> {
         guard try call.admittedPlacement() === runtime else { throw KMSError.unauthorizedCall }
-        call.record.effect = ResourceChange.effect(summary: transaction.summary)
+        call.record.effect = .resource(.changed(transaction.summary))
         guard !transaction.writes.isEmpty else { return Written(0, token: runtime.appliedToken) }
         try await requireFeatureLevel(for: Array(transaction.seen.keys), in: call.context)
         let (changes, parts) = try await self.changes(of: transaction, in: call.context)

@@ -1,3 +1,4 @@
+package import Audit
 package import KeyCrypto
 package import KeyModel
 import KeyReplication
@@ -21,7 +22,7 @@ package struct ResourceTransaction {
     }
 
     /// What the audit record says before its notes on each change.
-    package var summary = ""
+    package var summary = ResourceSummary.event(.unspecified)
     /// The resources as they were first read, expired ones included.
     private(set) var seen: [ResourceID: Resource?] = [:]
     private(set) var writes: [ResourceID: Write] = [:]

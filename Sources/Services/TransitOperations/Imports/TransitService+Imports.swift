@@ -105,7 +105,7 @@ extension TransitService {
         if let pending = written.value.pendingVersion, highest > written.value.primary.rawValue {
             throw KMSError(.stale, "version \(pending.number) is imported, and its settings wait for a holder: retry")
         }
-        calls[0].record.effect = "settings from Vault"
+        calls[0].record.effect = .key(.settingsFromVault)
         return try await propose(
             .configure(change), of: key.id, request: "import settings", idempotencyKey: [], at: runtime, call: &calls[0]
         )

@@ -82,7 +82,7 @@ extension TransitService {
         try await core.serve(.scheduleDestruction, in: context) { call in
             let (runtime, key) = try await admit(
                 to: name, reading: .localForChange, absence: "key not found", call: &call)
-            call.record.effect = "\(TransitCommand.trimmingEffect)\(number); even if used"
+            call.record.effect = AuditEffect([.key(.trimmed(below: number)), .key(.evenIfUsed)])
             let written = try await propose(
                 .trim(below: number, wait: Self.destructionWait), of: key.id, request: "trim\0\(name.key)\0\(number)",
                 idempotencyKey: idempotencyKey, at: runtime, call: &call)
@@ -99,7 +99,7 @@ extension TransitService {
             let runtime = try await core.enter(.key(.name(name.key)), reading: .quorum, call: &call)
             let key = try keyToDelete(name, isRetry: !idempotencyKey.isEmpty, at: runtime, call: &call)
             call.record.keyID = key.id.bytes
-            call.record.effect = "deleted, and now named \(key.name.deleted(key.id).key); even if used"
+            call.record.effect = AuditEffect([.key(.deleted(newName: key.name.deleted(key.id).key)), .key(.evenIfUsed)])
             _ = try await propose(
                 .delete(wait: Self.destructionWait), of: key.id, request: "delete\0\(name.key)",
                 idempotencyKey: idempotencyKey, at: runtime, call: &call)

@@ -55,7 +55,7 @@ extension TransitService {
     ) async throws(KMSError) -> Key {
         try await core.serve(.createKey, in: context) { call in
             let runtime = try await core.enter(.newKey(name.key, tags: []), call: &call)
-            call.record.effect = "for an encryption"
+            call.record.effect = .key(.createdForEncryption)
             try core.authorize(AccessTarget(name.key, tags: []), as: .encrypt, context: entries, call: &call)
             return try await findOrCreate(name, in: mount, as: request, at: runtime, call: &call).key
         }
@@ -79,7 +79,7 @@ extension TransitService {
         guard let present else { throw KMSError(.internalError, "the key was neither found nor made") }
         if let mismatch = name.mismatch(with: present) { throw mismatch }
         call.record.keyID = present.id.bytes
-        call.record.effect = "the key exists already"
+        call.record.effect = .key(.existsAlready)
         call.record.notes = []
         call.record.change = nil
         return (present, false)

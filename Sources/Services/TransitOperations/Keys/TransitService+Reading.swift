@@ -45,7 +45,7 @@ extension TransitService {
     package func refuseExport(of name: TransitKeyName, in context: RequestContext) async throws(KMSError) {
         try await core.serve(.describeKey, in: context) { call -> Void in
             _ = try await admit(to: name, reading: .localForChange, absence: Self.keyNotFound, call: &call)
-            call.record.effect = "export refused"
+            call.record.effect = .read(.exportRefused)
             throw KMSError(.invalidRequest, "the key is not exportable: no key leaves Claviger in plaintext")
         }
     }

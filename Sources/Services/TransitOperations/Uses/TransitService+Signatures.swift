@@ -96,7 +96,7 @@ extension TransitService {
         in context: RequestContext
     ) async throws(KMSError) -> [UInt8] {
         try await uses.serve([.generateRandom], in: context) { calls in
-            calls[0].record.effect = "digest by \(hash.rawValue)"
+            calls[0].record.effect = .use(.digest(hash: hash.rawValue))
             calls[0].record.bytesIn = UInt64(message.count)
             _ = try await core.admit(to: .tenant(placement, tenant), call: &calls[0])
             try core.throttle(tenant: tenant, key: nil, now: monotonicNow(), call: &calls[0])
@@ -128,7 +128,7 @@ extension TransitService {
             uses.noteUse(of: version, in: admitted.key, bytes: item.message.count, call: &call)
         } else {
             call.record.outcome = call.action == .verifyMac ? .invalidMac : .invalidSignature
-            call.record.effect = "not valid"
+            call.record.effect = .use(.notValid)
         }
         return isValid
     }

@@ -166,7 +166,7 @@ enum DiskDecoders {
             full.rules = ["orders", "operators"]
             full.freshnessMilliseconds = 12
             full.change = AuditedChange(group: 2, term: 7, index: 43)
-            full.effect = "enabled -> disabled"
+            full.effect = AuditEffect(parsing: "enabled -> disabled", action: full.action)
             let bare = AuditRecord(
                 time: -1, action: "", decision: .undecided, outcome: .init(.unauthenticated), node: "", region: "")
             return [AuditRecordCodec.encode(full, sequence: 9), AuditRecordCodec.encode(bare, sequence: 1)]
