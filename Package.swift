@@ -292,7 +292,7 @@ let package = Package(
                 "AuditOperations", "ComplianceOperations", "DrillOperations", "EpochOperations", "FederationOperations",
                 "RecoveryOperations", "ServiceCore", "Serving", "MetricsPort", "LoginOperations", "MountOperations",
                 "SecretOperations", "TransitOperations", nio, protobuf, deque,
-                "Transport", "LeaseOperations", "PolicyText",
+                "Transport", "LeaseOperations", "PolicyText", "KeyReplication",
             ]),
         .target(
             name: "HTTPFormats", dependencies: ["HTTPServer", "StrictJSON", "TimeFormats", "Transport", nio, nioHTTP1]),

@@ -171,6 +171,8 @@ enum OCSFActivity: Int {
             isRehearsal ? .read : nil
         case .recovery(let recovery): recovery.stage == .planned ? .read : nil
         case .adoptionPlanned: .read
+        case .remnantWritten: .create
+        case .remnantErased: .delete
         case .begunWithCutList, .rowsGivenUp, .chunk, .olderDisksTurnedAway, .abandoned, .withLaterChanges,
             .versionsAdded, .versionsAddedWithCutList, .closedForRedo, .repeated, .repeatedInPart, .redoEnded, .opened,
             .adopted:

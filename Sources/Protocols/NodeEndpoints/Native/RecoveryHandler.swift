@@ -1,7 +1,7 @@
 import ClientAPI
-import FederationOperations
 import FoundationEssentials
 package import KeyModel
+import KeyReplication
 package import NIOCore
 import Raft
 package import RecoveryOperations

@@ -6,21 +6,12 @@ import ServiceCore
 
 /// How a restore begins, given what the placement has. A rehearsal and the real run decide that alike.
 struct RestoreStart: Sendable {
-    enum Step: Hashable {
-        /// The placement is empty, or has a part of the same backup.
-        case load
-        /// What the placement has is given up first.
-        case replace
-        /// All rows are there, and the lost changes have yet to be repeated.
-        case redo
-    }
-
     /// A restore that has written nothing for this long counts as interrupted.
     private static let quietTime = Duration.milliseconds(1500)
     /// More entries than one chunk makes. A node may finish its chunk after the command has died.
     private static let entriesOfLiveRestore: UInt64 = 32
 
-    let step: Step
+    let step: RestoreStartStep
     private let origin: Restoration.Origin
     private let options: RestoreOptions
     private let runtime: PlacementRuntime
@@ -43,7 +34,8 @@ struct RestoreStart: Sendable {
             step = .load
             return
         }
-        step = try Self.step(from: record, in: runtime.view, to: origin, options)
+        step = try RestoreStartStep.next(
+            from: record, in: runtime.view, to: origin, opening: options.opening, replaces: options.replaces)
     }
 
     /// The placement's record, once it is plain that no other restore is running.
@@ -67,60 +59,6 @@ struct RestoreStart: Sendable {
             }
         }
         return record
-    }
-
-    private static func step(
-        from record: PlacementRecord, in view: KeyView, to origin: Restoration.Origin, _ options: RestoreOptions
-    ) throws(KMSError) -> Step {
-        let name = record.placement.name
-        guard let stage = record.stage else {
-            let isEmpty =
-                view.keyCount == 0 && !view.hasResources() && view.openEpochs.allSatisfy { $0.tenantKeys == 0 }
-            guard !record.isClosed else { throw KMSError(Refusal(.placementBeingRemoved, .placement(name))) }
-            guard isEmpty else {
-                throw KMSError(
-                    reason: .placementNotEmpty,
-                    "placement \(name) is not empty and is already open")
-            }
-            return .load
-        }
-        if options.replaces, record.restoration?.redoes == true, options.opening.firstStage == nil {
-            throw KMSError(
-                reason: .replacementDropsRedo,
-                "replacing this restore would undo the disables and revocations that it was begun to repeat")
-        }
-        if record.restoring == origin.backup {
-            if stage == .loading, !options.replaces { try checkKept(record.restoration, by: options.opening) }
-            return stage == .discarding ? .replace : .load
-        }
-        if options.replaces {
-            do throws(Refusal) {
-                try record.checkAbandonable(record.restoration?.attempt ?? 0, for: origin.position)
-            } catch {
-                throw KMSError(error)
-            }
-            return .replace
-        }
-        if let restoration = record.restoration, stage == .redoing, restoration.origin.backup == origin.backup,
-            options.opening.redoes, restoration.holds == options.opening.holds
-        {
-            return .redo
-        }
-        // Clients would retry the stage's own refusal until their time is up.
-        let refusal =
-            stage == .loading ? Refusal(.anotherRestoreUnfinished, .name(record.restoring)) : record.refusal(in: stage)
-        let canReplace = view.featureLevel >= FeatureLevel.safeRestores
-        throw KMSError(reason: .restoreUnfinished(refusal, canReplace: canReplace), refusal.message)
-    }
-
-    /// Whoever finishes another operator's restore must not open it sooner than that one meant to.
-    private static func checkKept(_ begun: Restoration?, by opening: Restoration.Opening) throws(KMSError) {
-        let dropsRedo = begun?.redoes == true && !opening.redoes
-        let dropsHold = begun?.holds == true && !opening.holds
-        guard dropsRedo || dropsHold else { return }
-        throw KMSError(
-            reason: .restoreOptionsDropped(redo: dropsRedo, hold: dropsHold),
-            "the interrupted restore was begun with options that this call omits")
     }
 
     /// How many approvers the real run would wait for.

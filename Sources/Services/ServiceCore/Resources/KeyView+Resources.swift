@@ -3,11 +3,6 @@ package import KeyReplication
 
 /// What services ask about the resources of all kinds.
 extension KeyView {
-    /// Whether the placement has a resource of a kind with all of these traits.
-    package func hasResources(with traits: ResourceKind.Traits = []) -> Bool {
-        resourceCatalog.kinds.contains { $0.has(traits) && resourceCount(of: $0.number) > 0 }
-    }
-
     /// How many resources a backup would have, by the name of their kind. Kinds without any are left out.
     package var backedUpResourceCounts: [String: Int] {
         var counts: [String: Int] = [:]
@@ -17,9 +12,6 @@ extension KeyView {
         }
         return counts
     }
-
-    /// Whether the removal of the placement would lose keys, or resources that must not be lost.
-    package var hasIrreplaceableData: Bool { keyCount > 0 || hasResources(with: .blocksRemoval) }
 
     /// The resource that keeps a key from getting this name, if there is one.
     package func resource(sharing name: KeyName) -> Resource? {

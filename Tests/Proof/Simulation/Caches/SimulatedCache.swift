@@ -11,6 +11,8 @@ final class SimulatedCache {
         /// The true time before the request.
         let askedAt: UInt64
         var messages: UInt64 = 0
+        /// The number of the history that has granted it; nil if that was abandoned or not open.
+        var history: Int?
 
         init(version: KeyVersionNumber, bounds: CachePolicy, askedAt: UInt64) {
             self.version = version
@@ -31,8 +33,19 @@ final class SimulatedCache {
 /// The caches of a run, and what the checks have to remember about their keys.
 final class CacheHistory {
     let caches = (0..<3).map { _ in SimulatedCache() }
+    /// The number of the history of which `granted` and `seen` tell; nil while a disaster has the rows in doubt.
+    var followed: Int?
     /// By key: the longest age that any node has granted, and how far that node's rows were.
     var granted: [KeyID: (age: Int64, index: LogIndex)] = [:]
     /// By key: its newest generation, and the true time at which that was first seen.
     var seen: [KeyID: (generation: UInt64, at: UInt64)] = [:]
+
+    /// A disaster loses writes, and with them the ages that those had allowed.
+    func follow(_ known: GroupHistory) {
+        let number = known.mayLoseItsRows ? nil : known.number
+        guard number != followed else { return }
+        followed = number
+        granted = [:]
+        seen = [:]
+    }
 }

@@ -95,12 +95,12 @@ extension SimulatedFederation {
     private func operateCaches(_ history: CacheHistory, in placement: SimulationPlan.PlacementPlan) {
         guard phase == .trouble else { return }
         schedule(at: now + random.milliseconds(5..<40)) { self.operateCaches(history, in: placement) }
-        guard let newest = checker.groups[placement.group]?.wraps.view,
-            let key = drawCachedKey(in: newest, of: placement)
-        else { return }
+        guard let known = checker.groups[placement.group] else { return }
+        history.follow(known)
+        let newest = known.wraps.view
+        guard let key = drawCachedKey(in: newest, of: placement) else { return }
         if history.seen[key.id]?.generation != key.generation { history.seen[key.id] = (key.generation, now) }
-        // A disaster loses writes, and with them the ages that those had allowed.
-        if !plan.hasDisaster { checkLongestAge(of: key, in: newest, history) }
+        checkLongestAge(of: key, in: newest, history)
         let cache = history.caches[random.draw(below: history.caches.count)]
         if random.draw(below: 150) == 0 { cache.cutUntil = now + random.milliseconds(500..<6000) }
         let use = cache.entries.use(key.id, at: now)
@@ -126,8 +126,12 @@ extension SimulatedFederation {
         if !isAllowed, history.granted[id] != nil { events.note(.cacheRenewalRefused) }
         let date = node.clock.date(now)
         let bounds = isAllowed ? key.cacheBounds(of: key.primary, tenant: view.tenant(key.tenant), now: date) : .off
-        if bounds.maxAge > history.granted[id]?.age ?? 0 { history.granted[id] = (bounds.maxAge, view.position.index) }
         let dataKey = SimulatedCache.DataKey(version: key.primary, bounds: bounds, askedAt: askedAt)
+        if let number = history.followed, checker.groups[group, on: node.replica]?.number == number {
+            dataKey.history = number
+            let isLongest = bounds.maxAge > history.granted[id]?.age ?? 0
+            if isLongest { history.granted[id] = (bounds.maxAge, view.position.index) }
+        }
         // Some answers are slower than the age that they allow.
         let delay = random.draw(below: 20) == 0 ? random.milliseconds(500..<2000) : random.milliseconds(1..<40)
         schedule(at: now + delay) { self.deliver(dataKey, of: id, to: cache) }
@@ -180,8 +184,8 @@ extension SimulatedFederation {
         let isInTime = now < dataKey.askedAt + UInt64(bounds.maxAge) * 1_000_000
         let isInCount = bounds.maxMessages == 0 || dataKey.messages <= bounds.maxMessages
         checker.require(isInTime && isInCount, "I82", "a cache has used a data key of \(key.name) beyond its bounds")
-        guard !plan.hasDisaster, key.version(dataKey.version) != nil, !key.permits(.process, version: dataKey.version),
-            let since = history.seen[key.id]?.at
+        guard let number = dataKey.history, number == history.followed, key.version(dataKey.version) != nil,
+            !key.permits(.process, version: dataKey.version), let since = history.seen[key.id]?.at
         else { return }
         events.note(.cacheOutlivedKey)
         // By true time, the staleness is as long as the slowest clock makes it.

@@ -42,6 +42,8 @@ struct Disaster {
     var jobs: [Job] = []
     /// Nil unless the survivors are to be lost too.
     var fencedRecovery: FencedRecovery?
+    /// Nil until a holder begins to miss epoch keys.
+    var lostEpochKey: LostEpochKey?
     /// By group: how often operators may still abandon an attempt, or take over one that runs.
     var interferences: [GroupID: Int] = [:]
     /// By group, the oldest first.

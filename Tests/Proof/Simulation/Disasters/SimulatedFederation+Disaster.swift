@@ -35,7 +35,7 @@ extension SimulatedFederation {
 
     func manageDisaster() {
         switch disaster.stage {
-        case .ahead: if now >= disaster.dueAt { strike() }
+        case .ahead: if now >= disaster.dueAt { strikeIfReady() }
         case .struck:
             for node in nodes where node.condition == .running { judgeConnections(of: node) }
             if let recovery = disaster.fencedRecovery { advance(recovery) }
@@ -56,11 +56,15 @@ extension SimulatedFederation {
 
     // MARK: Striking
 
-    private func strike() {
+    private func strikeIfReady() {
+        if plan.faults.contains(.lostEpochKeys) { return advanceLostEpochKey() }
         if plan.faults.contains(.missedMoves), !advanceMissedMove() { return }
         if plan.hasLaterHolders, !admitLaterHolder() { return }
         let lost = chooseLostNodes()
-        guard plan.faults.contains(.missedMoves) || isSurvivable(lost) else { return }
+        if plan.faults.contains(.missedMoves) || isSurvivable(lost) { strike(lost) }
+    }
+
+    func strike(_ lost: [Int]) {
         record(.fault, nil, "DISASTER: \(lost.map { "n\($0)" }.joined(separator: " ")) are lost")
         disaster.stage = .struck
         for work in manager.work {
@@ -165,7 +169,11 @@ extension SimulatedFederation {
         guard disaster.toRecover.allSatisfy(worksAgain), let entry = target.directory.node(UInt16(node.number)) else {
             return
         }
-        guard entry.replaces(node) else { return giveNextIncarnation(to: node) }
+        guard entry.replaces(node) else {
+            // No recovery has fenced the node.
+            if random.draw(below: 3) == 0 { rejoin(node, keepingStores: false) }
+            return
+        }
         // A disk that never got the abandoned directory is only turned away.
         let isEmpty = entry.incarnation == node.incarnation && node.peerDisks.lineage == nil
         let isOutOfTheWay = loss.meetsAt == nil || node.hasStoredFence || isEmpty
@@ -176,18 +184,6 @@ extension SimulatedFederation {
             checker.forgetDisk(of: node.replica)
         }
         replaceDisk(of: node, as: entry)
-    }
-
-    /// `node rejoin`, for a lost node that no recovery has fenced.
-    private func giveNextIncarnation(to node: SimulatedNode) {
-        guard random.draw(below: 3) == 0, let leader = leader(of: SimulationPlan.directory) else { return }
-        var entry = SimulatedManager.directoryNode(node)
-        entry.incarnation += 1
-        entry.storeID = newStoreID()
-        entry.sealingKey = []
-        submit(
-            SimulatedManager.payload(.renewNode(entry)), to: SimulationPlan.directory, at: leader,
-            for: .recovery { _ in })
     }
 
     /// From now on the node is a survivor like the others.

@@ -97,7 +97,6 @@ extension SimulatedFederation {
     private func loseSurvivors(_ recovery: FencedRecovery) {
         record(.fault, nil, "DISASTER: only \(recovery.source.name) is left, and it is fenced")
         recovery.stage = .recovering
-        recovery.job.busyUntil = now + Self.patienceOfRecovery
         let firstHolders = plan.placements.flatMap(\.holders)
         let forgotten = nodes.filter { $0.incarnation > 1 || !firstHolders.contains($0.number) }
         recovery.forgottenDisks = Set(forgotten.map(\.storeID))
@@ -119,29 +118,15 @@ extension SimulatedFederation {
     /// Operators repeat the command until it has taken effect.
     private func continueFromSource(_ recovery: FencedRecovery) {
         let node = recovery.source
-        let group = SimulationPlan.directory
-        guard node.condition == .running, let status = node.core?.status(of: group) else { return }
-        guard let cluster = node.directory.state.cluster else { return }
+        guard node.condition == .running, let cluster = node.directory.state.cluster else { return }
         guard node.isFenced || cluster.recoveries.isEmpty else { return bringOthersBack(recovery) }
-        let last = node.lastPosition(of: group)
-        var claim = GroupClaim(
-            group: group.rawValue, replica: node.replica.rawValue, lastTerm: last.term.rawValue,
-            highestTerm: status.term.rawValue)
-        let lost = node.directory.state.nodes(givenUpBy: node.replica.node).filter {
-            node.isFenced || status.membership.allVoters.contains(ReplicaID($0.replica))
-        }
-        claim.lost = lost.map { GroupClaim.LostReplica(replica: $0.replica, nextStore: newStoreID()) }
-        if node.isFenced { claim.reinstated = SimulatedManager.directoryNode(node) }
-        var start = HistoryStart(after: status.term, lastIndex: last.index)
-        start.claimDirectory(claim, of: cluster, header: SimulatedManager.header(at: node.clock.date(now)))
-        record(.management, node, about: group, "go on alone, although fenced")
-        perhapsDie(node, withinWrites: 14)
-        turn(node, [.forceSoleMember(group, start) { _ in }])
-        guard node.condition == .running else { return events.note(.crashUnderFence) }
-        if node.isFenced { liftFence(of: node) }
+        var request = RecoveryRequest(placement: "")
+        if node.isFenced { request.fencedNode = node.name }
+        recover(recovery.job, request, at: node)
     }
 
-    private func liftFence(of node: SimulatedNode) {
+    /// What `ClusterNode.liftFence` does.
+    func liftFence(of node: SimulatedNode) {
         do {
             for placement in plan.placements { try FenceFacts.setAside(placement.group, in: node.disk) }
             try FenceFacts.lift(from: node.replica, in: node.disk)

@@ -40,7 +40,9 @@ extension SimulatedFederation {
         guard !network.isCut(peer.number, judge.number), !network.isCut(judge.number, peer.number) else { return }
         schedule(at: now + plan.distance) { [self] in
             let node = node(peer.number)
-            if node.process == peer.process, node.condition != .down { enterFence(node, because: refusal.text) }
+            guard node.process == peer.process, node.condition != .down else { return }
+            node.lastFence = (judge.name, now)
+            enterFence(node, because: refusal.text)
         }
     }
 

@@ -17,9 +17,12 @@ extension SimulatedFederation {
     }
 
     func rejoinWithStores(_ node: SimulatedNode, in recovery: FencedRecovery) {
-        guard node.condition == .running, node.hasStoredFence, let entry = target.directory.node(UInt16(node.number))
+        guard node.condition == .running, node.hasStoredFence, let judge = leader(of: SimulationPlan.directory)
         else { return }
-        guard entry.storeID == node.storeID else { return raiseIncarnation(of: entry, store: node.storeID) }
+        // A fenced node goes on asking its peers, which tells them of its disk and brings it their offer.
+        guard let offer = judge.peerDisks.judge(node.hello).refusal?.offer, offer.store == node.storeID else {
+            return rejoin(node, keepingStores: true)
+        }
         do {
             try FenceFacts.prepareRejoin(of: node.disk, directory: SimulationPlan.directory)
         } catch {
@@ -27,9 +30,9 @@ extension SimulatedFederation {
         }
         crash(node, isSeen: true, restartAfter: 0)
         for known in plan.placements.compactMap({ checker.groups[$0.group] }) {
-            known.strays[ReplicaID(entry.replica)] = known.strays[node.replica]
+            known.strays[SimulatedNode.replica(of: node.number, offer.incarnation)] = known.strays[node.replica]
         }
-        node.incarnation = entry.incarnation
+        node.incarnation = offer.incarnation
         recovery.returning.removeAll { $0 === node }
         disaster.losses.removeAll { $0.node === node }
         takeBack(node)
@@ -37,55 +40,7 @@ extension SimulatedFederation {
         restart(node)
     }
 
-    private func raiseIncarnation(of present: DirectoryNode, store: [UInt8]) {
-        guard let leader = leader(of: SimulationPlan.directory) else { return }
-        var entry = present
-        entry.incarnation += 1
-        entry.storeID = store
-        entry.sealingKey = []
-        submit(
-            SimulatedManager.payload(.renewNode(entry)), to: SimulationPlan.directory, at: leader,
-            for: .recovery { _ in })
-    }
-
     // MARK: `placement recover`
-
-    /// Operators wait for every node that keeps its stores, and raise an incarnation if the command asks for it.
-    func recoverFromKeptReplicas(_ job: Disaster.Job) {
-        guard let recovery = disaster.fencedRecovery, recovery.returning.isEmpty, recovery.absentees.isEmpty
-        else { return }
-        let group = job.group
-        let survivors = nodes.filter { !$0.isGivenUp }
-        guard let node = survivors.max(by: { $0.lastPosition(of: group) < $1.lastPosition(of: group) }),
-            survivors.allSatisfy({ answers($0, node) }), let view = node.view(of: group),
-            let members = node.core?.status(of: group)?.membership, node.directory.state.nodes == target.directory.nodes
-        else { return }
-        // After a crash in the middle of the command the replica is still fenced, and operators repeat it.
-        guard node.keepsReplica(of: group) || recovery.isUnaware(node) else { return }
-        if let adoption = adoption(of: group, at: node) {
-            let payload = SimulatedManager.payload(.adoptGroup(adoption))
-            return propose(payload, to: SimulationPlan.directory, for: job, at: node) { [unowned self] applied in
-                if case .group? = applied.outcome as? DirectoryOutcome { events.note(.moveAdopted) }
-            }
-        }
-        let reused = target.directory.holdersOfAbandonedLineage(among: view.holders).first
-        if let entry = reused.flatMap({ target.directory.node(ReplicaID($0.replica).node) }) {
-            events.note(.incarnationPassed)
-            return raiseIncarnation(of: entry, store: newStoreID())
-        }
-        events.note(node === recovery.source ? .placementRecoveredFromFenced : .recoveredFromKeptStores)
-        let holders = node.directory.state.possibleVoters(of: group.rawValue, knownAs: members, isPresent: \.hasJoined)
-        let lost = holders.filter { holder in !survivors.contains { $0.replica.sharesNode(with: holder) } }
-        recover(job, from: node, among: survivors, lost: lost)
-    }
-
-    /// What `placement adopt` would tell the directory.
-    private func adoption(of group: GroupID, at node: SimulatedNode) -> GroupAdoption? {
-        guard let view = node.view(of: group), let record = view.placement else { return nil }
-        return target.directory.adoption(
-            ofGroup: group.rawValue, record: record, holders: view.holders, former: view.lifecycle.formerHolders,
-            lastTerm: node.lastPosition(of: group).term.rawValue)
-    }
 
     /// I88: logs and backups are ranked by term, so no abandoned history may seem to be ahead of the new one.
     func checkOutranksAbandonedHistories(_ first: LogPosition, of group: GroupID) {

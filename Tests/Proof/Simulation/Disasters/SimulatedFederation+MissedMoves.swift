@@ -39,20 +39,4 @@ extension SimulatedFederation {
         absentHolder.isSwitchedOff = false
         restart(absentHolder)
     }
-
-    /// Every node with a log counts as a survivor, as in the survey of `placement recover`.
-    func recoverAfterMissedMove(_ job: Disaster.Job) {
-        let group = job.group
-        let survivors = nodes.filter { !$0.isGivenUp && $0.lastPosition(of: group) != .zero }
-        guard let node = chooseFounder(of: group, among: survivors),
-            let members = node.core?.status(of: group)?.membership,
-            let row = node.directory.state.group(group.rawValue), row == target.directory.group(group.rawValue)
-        else { return }
-        let holders = node.directory.state.possibleVoters(of: group.rawValue, knownAs: members, isPresent: \.hasJoined)
-        let lost = holders.filter { self.node(SimulatedNode.number(of: $0)).isGivenUp }
-        if row.departure(of: node.replica.node)?.state == .released { events.note(.recoveredFromFormerHolder) }
-        if lost.contains(where: { !members.contains($0) }) { events.note(.unknownHolderFenced) }
-        if !members.contains(node.replica) { events.note(.recoveredFromRemovedMember) }
-        recover(job, from: node, among: survivors, lost: lost)
-    }
 }

@@ -3,13 +3,10 @@ import KeyModel
 import KeyReplication
 import Raft
 
-/// The steps of `RecoveryService` and `GroupFounder` around the production claim and `forceSoleMember`. Time passes
-/// between any two steps, and two operators know nothing of each other.
+/// The operators of a disaster: which command they run at which node, and what they do about a refusal. The nodes
+/// decide as in production. Two operators know nothing of each other.
 extension SimulatedFederation {
     private var random: RandomStream { streams[.recoveries] }
-
-    /// The least time without a quorum before a recovery.
-    static let patienceOfRecovery: UInt64 = 5_000_000_000
 
     /// Starts the operator's next command about the group, at any node.
     func work(on job: Disaster.Job) {
@@ -18,167 +15,197 @@ extension SimulatedFederation {
         let node = hosts[random.draw(below: hosts.count)]
         if worksAgain(job.group) {
             if job.group != SimulationPlan.directory { advanceRestore(job, at: node) }
-        } else if disaster.fencedRecovery?.stage == .recovered, job.group != SimulationPlan.directory {
-            recoverFromKeptReplicas(job)
-        } else if plan.faults.contains(.missedMoves) {
-            recoverAfterMissedMove(job)
         } else if disaster.toRestore.contains(job.group) {
             found(job, at: node)
         } else {
-            recover(job)
+            recoverFromLatestReplica(job)
         }
     }
 
-    /// Goes on with a command in the same process after a while. The command fails if the process ends first.
-    func proceed(_ job: Disaster.Job, at node: SimulatedNode, _ step: @escaping () -> Void) {
-        let delay = 2 * plan.distance + random.milliseconds(0..<(random.draw(below: 4) == 0 ? 600 : 20))
-        job.busyUntil = now + delay + 100_000_000
-        schedule(at: now + delay) { [process = node.process] in
-            if node.process == process, node.condition == .running { step() }
+    // MARK: `placement recover`
+
+    /// As the manual says, operators first start every node that still exists, and let the fenced ones rejoin.
+    private func recoverFromLatestReplica(_ job: Disaster.Job) {
+        if let recovery = disaster.fencedRecovery, recovery.stage == .recovered {
+            guard recovery.returning.isEmpty, recovery.absentees.isEmpty else { return }
         }
-    }
-
-    /// Proposes for a command, and goes on with the outcome if that becomes known.
-    func propose(
-        _ payload: [UInt8], to group: GroupID, for job: Disaster.Job, at node: SimulatedNode,
-        then next: @escaping (AppliedProposal) -> Void
-    ) {
-        job.busyUntil = now + 2_500_000_000
-        let purpose = Purpose.recovery { applied in
-            job.busyUntil = 0
-            if let applied { next(applied) }
-        }
-        submit(payload, to: group, at: node, for: purpose)
-    }
-
-    func answers(_ peer: SimulatedNode, _ node: SimulatedNode) -> Bool {
-        peer.condition == .running && !network.isCut(node.number, peer.number)
-            && !network.isCut(peer.number, node.number)
-    }
-
-    // MARK: Recovering
-
-    /// The most advanced survivor. Nil until every survivor answers it, and it has long been without a quorum.
-    func chooseFounder(of group: GroupID, among survivors: [SimulatedNode]) -> SimulatedNode? {
-        guard let node = survivors.max(by: { $0.lastPosition(of: group) < $1.lastPosition(of: group) }),
-            survivors.allSatisfy({ answers($0, node) && $0.published(of: group)?.isLeader == false }),
-            let published = node.published(of: group)
-        else { return nil }
-        let quietSince = max(published.freshAt, node.clock.local(node.startedAt))
-        return node.clock.local(now) >= quietSince + Self.patienceOfRecovery ? node : nil
-    }
-
-    private func recover(_ job: Disaster.Job) {
         let group = job.group
-        let survivors = manager.holders(group).map { node($0) }.filter { !$0.isGivenUp }
-        guard let node = chooseFounder(of: group, among: survivors),
+        let left = nodes.filter { !$0.isGivenUp && $0.lastPosition(of: group) != .zero }
+        guard let latest = left.max(by: { $0.lastPosition(of: group) < $1.lastPosition(of: group) }),
+            left.allSatisfy({ answers($0, latest) })
+        else { return }
+        recover(job, RecoveryRequest(placement: placementName(of: group)?.rawValue ?? ""), at: latest)
+    }
+
+    /// Gets the plan of the most advanced survivor, has it approved, and confirms it.
+    func recover(_ job: Disaster.Job, _ request: RecoveryRequest, at node: SimulatedNode) {
+        send(request, for: job, to: node) { [unowned self] step in
+            let shown = step.plan
+            guard let best = nodes.first(where: { $0.name == shown.best.node }) else { return }
+            guard best === node else { return proceed(job, at: best) { self.recover(job, request, at: best) } }
+            var confirmed = request
+            confirmed.shownIndex = shown.best.log.last.index.rawValue
+            confirmed.approvals = approvals(of: shown, at: node)
+            if job.group != SimulationPlan.directory { confirmed.opening = drawOpening() }
+            proceed(job, at: node) { self.confirm(confirmed, for: job, at: node) }
+        }
+    }
+
+    private func approvals(of shown: RecoveryPlan, at node: SimulatedNode) -> [ApprovalVote] {
+        let verifier = SymbolicVerifier()
+        let request = verifier.digest(Array(shown.request.utf8))
+        let approvers = node.view(of: GroupID(shown.group))?.approvers.members ?? []
+        return approvers.map { verifier.vote(on: request, approves: true, by: $0.publicKey) }
+    }
+
+    private func confirm(_ request: RecoveryRequest, for job: Disaster.Job, at node: SimulatedNode) {
+        send(request, for: job, to: node) { [unowned self] step in
+            guard case .goOn(let confirmed, let history) = step else { return }
+            noteSituation(of: confirmed, at: node)
+            let ownEntry = SimulatedManager.directoryNode(node)
+            let actions = try? history.actions(header: header(for: job, at: node), ownEntry: ownEntry) { newStoreID() }
+            perform((actions ?? [])[...], for: job, at: node)
+        }
+    }
+
+    /// Goes on unless the node refuses, or its plan leaves out a node that operators know to be in service.
+    private func send(
+        _ request: RecoveryRequest, for job: Disaster.Job, to node: SimulatedNode,
+        then next: @escaping (RecoveryStep) -> Void
+    ) {
+        let decision = { (evidence: NodeEvidence) throws(KMSError) in
+            try RecoveryStep.next(for: request, by: job.principal, given: evidence)
+        }
+        let refused = { [unowned self] (refusal: KMSError) in followAdvice(of: refusal, for: job, at: node) }
+        decide(job, at: node, by: decision, refused: refused) { [unowned self] step in
+            let survey = step.plan.survey
+            let leavesOut = nodes.contains { other in
+                let isLost = survey.lost.contains { $0.replica == other.replica }
+                return other !== node && !other.isGivenUp && (isLost || survey.silentLearners.contains(other.name))
+            }
+            if !leavesOut { next(step) }
+        }
+    }
+
+    /// Operators repeat the command after any other refusal.
+    private func followAdvice(of refusal: KMSError, for job: Disaster.Job, at node: SimulatedNode) {
+        switch refusal.reason {
+        case .placementForgotten: adopt(job, at: node)
+        case .epochKeyLost: restoreInsteadOfRecovering(job.group)
+        case .incarnationReused(let name):
+            // This stands for starting the node with an empty disk, stopping it, and letting it rejoin.
+            guard let entry = node.directory.state.node(named: name) else { return }
+            events.note(.incarnationPassed)
+            take([.offerEmptyDisk], for: entry, at: node)
+        default: break
+        }
+    }
+
+    private func perform(
+        _ actions: ArraySlice<RecoveredHistory.Action>, granted: Term? = nil, for job: Disaster.Job,
+        at node: SimulatedNode
+    ) {
+        guard let action = actions.first else { return }
+        let goOn = { [unowned self] (term: Term?) in perform(actions.dropFirst(), granted: term, for: job, at: node) }
+        switch action {
+        case .claim(let claim): self.claim(claim, for: job, at: node, then: goOn)
+        case .fenceOneByOne: checker.fail("I37", "\(node.name) recovers without a claim, at the highest feature level")
+        case .goOnAlone(var start):
+            start.term = granted ?? start.term
+            goOnAlone(start, for: job, at: node) { goOn(nil) }
+        case .liftOwnFence:
+            liftFence(of: node)
+            if node.condition == .running { goOn(nil) }
+        case .keepVotes(let voters):
+            guard let command = node.directory.state.commandToKeepVotes(of: voters) else { return goOn(nil) }
+            propose(SimulatedManager.payload(command), to: job.group, for: job, at: node) { _ in goOn(nil) }
+        }
+    }
+
+    private func noteSituation(of confirmed: RecoveryPlan, at node: SimulatedNode) {
+        let group = GroupID(confirmed.group)
+        guard let row = node.directory.state.group(confirmed.group),
             let members = node.core?.status(of: group)?.membership
         else { return }
-        let nonVoters = manager.work[manager.place(of: group)].nonVoters.map { self.node($0).replica }
-        let lost = (members.allVoters + nonVoters).filter { holder in !survivors.contains { $0.replica == holder } }
-        guard !nonVoters.contains(node.replica) || hasKeysForRecovery(of: group, at: node) else { return }
-        guard !lost.isEmpty else { return }
-        recover(job, from: node, among: survivors, lost: lost)
-    }
-
-    func recover(_ job: Disaster.Job, from node: SimulatedNode, among survivors: [SimulatedNode], lost: [ReplicaID]) {
-        let group = job.group
-        let isNonVoter = manager.work[manager.place(of: group)].nonVoters.contains(node.number)
-        let last = node.lastPosition(of: group)
-        let highest = survivors.compactMap { $0.published(of: group)?.term }.max() ?? .zero
-        var claim = GroupClaim(
-            group: group.rawValue, replica: node.replica.rawValue, lastTerm: last.term.rawValue,
-            highestTerm: highest.rawValue)
-        claim.lost = lost.map { GroupClaim.LostReplica(replica: $0.rawValue, nextStore: newStoreID()) }
-        var start = HistoryStart(after: highest, lastIndex: last.index)
-        if group == SimulationPlan.directory {
-            guard let cluster = node.directory.state.cluster else { return }
-            start.claimDirectory(claim, of: cluster, header: SimulatedManager.header(at: node.clock.date(now)))
-            return proceed(job, at: node) { self.goOnAlone(with: group, start, at: node) }
+        if confirmed.survey.isAtNonVoter { events.note(.recoveredFromNonVoter) }
+        if disaster.lostEpochKey != nil { events.note(.recoveredWithoutUnusedKey) }
+        if confirmed.required > 0 { events.note(.recoveryApproved) }
+        if row.departure(of: node.replica.node)?.state == .released { events.note(.recoveredFromFormerHolder) }
+        if confirmed.survey.lost.contains(where: { !members.contains($0.replica) }) {
+            events.note(.unknownHolderFenced)
         }
-        guard leader(of: SimulationPlan.directory) != nil else { return }
-        start.command = closing(job, at: node, from: last, lost: lost)
-        self.claim(claim, for: job, at: node) { term in
-            start.term = term
-            if isNonVoter { self.events.note(.recoveredFromNonVoter) }
-            self.goOnAlone(with: group, start, at: node)
+        if !members.replicas.contains(where: node.replica.sharesNode) { events.note(.recoveredFromRemovedMember) }
+        if let recovery = disaster.fencedRecovery, recovery.stage == .recovered {
+            events.note(node === recovery.source ? .placementRecoveredFromFenced : .recoveredFromKeptStores)
         }
     }
 
-    /// The command that keeps a recovered placement closed; empty where it opens at once.
-    private func closing(_ job: Disaster.Job, at node: SimulatedNode, from last: LogPosition, lost: [ReplicaID])
-        -> [UInt8]
-    {
-        let opening = drawOpening()
-        guard node.view(of: job.group)?.featureLevel ?? 0 >= FeatureLevel.safeRestores else { return [] }
-        let generation = node.view(of: job.group)?.placement?.generation ?? 0
-        let position = HistoryPosition(generation: generation, term: last.term.rawValue, index: last.index.rawValue)
-        let origin = Restoration.Origin(backup: "", group: job.group.rawValue, position: position, time: 0)
-        let state = node.directory.state
-        var unknown: [Wipe] = []
-        if let row = state.group(job.group.rawValue), let view = node.view(of: job.group) {
-            unknown = state.unknownDisks(
-                of: row, lost: lost.map(\.rawValue), holders: view.holders, lifecycle: view.lifecycle,
-                version: view.placement?.assignment?.version ?? 1)
-        }
-        return payload(.close(origin, opening, lost: unknown), for: job, at: node)
+    // MARK: `placement adopt`
+
+    private func adopt(_ job: Disaster.Job, at node: SimulatedNode) {
+        decide(
+            job, at: node, by: AdoptionStep.next,
+            then: { [unowned self] step in
+                guard case .adopt(let adoption, _) = step else { return }
+                let payload = SimulatedManager.payload(.adoptGroup(adoption))
+                propose(payload, to: SimulationPlan.directory, for: job, at: node) { [unowned self] applied in
+                    if case .group? = applied.outcome as? DirectoryOutcome { events.note(.moveAdopted) }
+                }
+            })
     }
 
-    // MARK: Founding
+    // MARK: `restore`
 
+    /// Begins the history of a group whose replicas are all empty.
     private func found(_ job: Disaster.Job, at node: SimulatedNode) {
-        let group = job.group
-        guard manager.desired(group).contains(node.number) else { return }
-        guard node.lastPosition(of: group) == .zero, areOthersEmpty(group, seenBy: node),
-            let term = disaster.backups[group]?.last?.origin.position.term
+        guard let name = placementName(of: job.group), let backup = disaster.backups[job.group]?.last?.origin.position
         else { return }
-        let claim = GroupClaim(group: group.rawValue, replica: node.replica.rawValue, lastTerm: 0, highestTerm: term)
-        self.claim(claim, for: job, at: node) { [self] term in
-            guard areOthersEmpty(group, seenBy: node) else { return }
-            proceed(job, at: node) {
-                self.goOnAlone(with: group, HistoryStart(after: term, lastIndex: .zero), at: node)
+        let decision = { (evidence: NodeEvidence) throws(KMSError) in
+            try FoundingStep.next(for: backup, of: name, given: evidence)
+        }
+        let begin = { [unowned self] (granted: Term?) in
+            let decision = { (evidence: NodeEvidence) throws(KMSError) in
+                try FoundingStep.start(for: backup, of: name, granted: granted, given: evidence)
             }
+            decide(
+                job, at: node, by: decision,
+                then: { [unowned self] start in
+                    proceed(job, at: node) { self.goOnAlone(start, for: job, at: node) }
+                })
         }
+        decide(
+            job, at: node, by: decision,
+            then: { [unowned self] step in
+                guard case .found(let claim) = step else { return }
+                if let claim { self.claim(claim, for: job, at: node, then: begin) } else { begin(nil) }
+            })
     }
 
-    private func areOthersEmpty(_ group: GroupID, seenBy node: SimulatedNode) -> Bool {
-        let state = node.directory.state
-        guard let row = state.group(group.rawValue) else { return false }
-        return (row.previous + row.holders).filter { state.node(replica: $0) != nil }.allSatisfy { replica in
-            let peer = self.node(SimulatedNode.number(of: ReplicaID(replica)))
-            return peer.replica.rawValue == replica && answers(peer, node) && peer.place(of: group) != nil
-                && peer.lastPosition(of: group) == .zero
-        }
+    // MARK: `node rejoin`
+
+    func rejoin(_ lost: SimulatedNode, keepingStores: Bool) {
+        guard let judge = leader(of: SimulationPlan.directory),
+            let entry = judge.directory.state.node(UInt16(lost.number)),
+            let steps = try? RejoinStep.all(
+                for: entry, keepingStores: keepingStores, disks: KnownDisks(of: entry, in: judge.peerDisks),
+                seenBy: judge.name, isConnected: isConnected(judge, to: ReplicaID(entry.replica)))
+        else { return }
+        take(steps[...], for: entry, at: judge)
     }
 
-    // MARK: Both
-
-    private func claim(
-        _ claim: GroupClaim, for job: Disaster.Job, at node: SimulatedNode, then next: @escaping (Term) -> Void
-    ) {
-        record(.management, node, about: job.group, "claims the group")
-        let payload = SimulatedManager.payload(.claimGroup(claim))
-        propose(payload, to: SimulationPlan.directory, for: job, at: node) { [unowned self] applied in
-            guard case .group(let row)? = applied.outcome as? DirectoryOutcome, let founder = row.founder else {
-                return events.note(.claimRefused)
+    private func take(_ steps: ArraySlice<RejoinStep>, for entry: DirectoryNode, at judge: SimulatedNode) {
+        let directory = SimulationPlan.directory
+        guard let step = steps.first, let next = try? step.entry(after: entry, newStore: { newStoreID() }) else {
+            for command in judge.directory.state.commandsToReassign(entry) {
+                submit(SimulatedManager.payload(command), to: directory, at: judge, for: .recovery { _ in })
             }
-            checkAbsentHoldersAreFenced(of: row, in: node.directory.state)
-            proceed(job, at: node) { next(Term(founder.term)) }
+            return
         }
-    }
-
-    private func goOnAlone(with group: GroupID, _ start: HistoryStart, at node: SimulatedNode) {
-        record(.management, node, about: group, "go on alone")
-        if !worksAgain(group) { perhapsDie(node, withinWrites: 7) }
-        turn(node, [.forceSoleMember(group, start) { _ in }])
-        if node.condition == .down { events.note(.crashInHistoryStart) }
-    }
-
-    /// Lets the machine die in the middle of a third of the commands that begin a history.
-    func perhapsDie(_ node: SimulatedNode, withinWrites count: Int) {
-        let random = streams[.writeCrashes]
-        guard plan.faults.contains(.writeCrashes), random.draw(below: 3) == 0 else { return }
-        node.disk.keepsLastWrite = random.draw(below: 2) == 0
-        node.disk.writesLeft = random.draw(below: count)
+        let purpose = Purpose.recovery { [unowned self] applied in
+            guard let outcome = applied?.outcome as? DirectoryOutcome else { return }
+            if case .rejected = outcome { return }
+            schedule(at: now) { self.take(steps.dropFirst(), for: next, at: judge) }
+        }
+        submit(SimulatedManager.payload(.renewNode(next)), to: directory, at: judge, for: purpose)
     }
 }

@@ -53,7 +53,7 @@ extension SimulatedFederation {
         if mayInterfere, restoration.stage != .discarding {
             disaster.interferences[job.group]? -= 1
             let takesOver = restoration.stage == .loading && random.draw(below: 2) == 0
-            return takesOver ? begin(job, record, at: node) : abandon(job, restoration, at: node)
+            return takesOver ? begin(job, record, at: node) : abandon(job, restoration, of: record, at: node)
         }
         switch restoration.stage {
         case .loading:
@@ -69,8 +69,8 @@ extension SimulatedFederation {
         Restoration.Opening(redoes: random.draw(below: 3) == 0, holds: random.draw(below: 2) == 0)
     }
 
-    func payload(_ step: RestoreStep, for job: Disaster.Job, at node: SimulatedNode) -> [UInt8] {
-        var header = CommandHeader(proposedAt: node.clock.date(now), principal: job.principal)
+    private func payload(_ step: RestoreStep, for job: Disaster.Job, at node: SimulatedNode) -> [UInt8] {
+        var header = header(for: job, at: node)
         header.auditRecord = auditRecord(at: node, job.group)
         let payload = KeyCommandCodec.encode(KeyCommand(.backup(.restoration(step)), header: header))
         checker.groups[job.group]?.wraps.restoreSteps[payload] = step
@@ -102,20 +102,24 @@ extension SimulatedFederation {
         // The founder closes the placement at once, and loads when the group is ready.
         let isFounding = record.restoration == nil && group.founder?.replica == node.replica.rawValue
         guard isReady || isFounding, let backup = named ?? anyBackup(of: job.group) else { return }
-        let step = RestoreStep.begin(backup.origin, generation: 0, after: record.restoration?.attempt ?? 0)
+        let opening = drawOpening()
+        let start = try? RestoreStartStep.next(
+            from: record, in: view, to: backup.origin, opening: opening, replaces: false)
+        guard start == .load else { return }
+        let step = RestoreStep.begin(backup.origin, generation: 0, after: record.restoration?.attempt ?? 0, opening)
         take(step, for: job, at: node) { [unowned self] index in
-            load(backup.items[...], of: backup, attempt: index.rawValue, for: job, at: node)
+            load(backup.items[...], of: backup, attempt: index.rawValue, opening, for: job, at: node)
         }
     }
 
     private func load(
-        _ items: ArraySlice<BackupItem>, of backup: SimulatedBackup, attempt: UInt64, for job: Disaster.Job,
-        at node: SimulatedNode
+        _ items: ArraySlice<BackupItem>, of backup: SimulatedBackup, attempt: UInt64,
+        _ opening: Restoration.Opening, for job: Disaster.Job, at node: SimulatedNode
     ) {
         guard let wrapper = wrapper(at: node, job.group) else { return }
         guard !items.isEmpty else {
             checkLoaded(backup, attempt: attempt, in: wrapper.view)
-            return finish(attempt: attempt, of: wrapper.view, for: job, at: node)
+            return finish(attempt: attempt, opening, of: wrapper.view, for: job, at: node)
         }
         guard let epoch = wrapper.view.epochStatus.current, let epochKey = wrapper.store[epoch] else { return }
         wrapper.history.restoredUnder[epochKey] = checker.groups[job.group]?.number
@@ -134,22 +138,24 @@ extension SimulatedFederation {
         }
         perhapsOvertake(epoch, for: job, at: node) { [unowned self] in
             take(.load(entry, attempt: attempt), for: job, at: node) { [unowned self] _ in
-                load(items.dropFirst(count), of: backup, attempt: attempt, for: job, at: node)
+                load(items.dropFirst(count), of: backup, attempt: attempt, opening, for: job, at: node)
             }
         }
     }
 
     /// Names the disks that became holders after the backup, and ends the loading.
-    private func finish(attempt: UInt64, of view: KeyView, for job: Disaster.Job, at node: SimulatedNode) {
+    private func finish(
+        attempt: UInt64, _ opening: Restoration.Opening, of view: KeyView, for job: Disaster.Job, at node: SimulatedNode
+    ) {
         let state = node.directory.state
         guard let group = state.group(job.group.rawValue) else { return }
         let disks = state.disksAfterBackup(of: group, holders: view.holders, lifecycle: view.lifecycle)
-        guard !disks.isEmpty else { return take(.finish(drawOpening(), attempt: attempt), for: job, at: node) }
+        guard !disks.isEmpty else { return take(.finish(opening, attempt: attempt), for: job, at: node) }
         events.note(.laterHolderNamed)
         disaster.laterHolders[job.group] = disks.map { ReplicaID($0.replica) }
         let items = disks.map { BackupItem.formerHolder(FormerHolder($0, oldestEpoch: EpochNumber(0))) }
         take(.load(items, attempt: attempt), for: job, at: node) { [unowned self] _ in
-            take(.finish(drawOpening(), attempt: attempt), for: job, at: node)
+            take(.finish(opening, attempt: attempt), for: job, at: node)
         }
     }
 
@@ -219,8 +225,15 @@ extension SimulatedFederation {
     }
 
     /// I38: the rows of a recovery go only for a backup that is not behind them.
-    private func abandon(_ job: Disaster.Job, _ restoration: Restoration, at node: SimulatedNode) {
+    private func abandon(
+        _ job: Disaster.Job, _ restoration: Restoration, of record: PlacementRecord, at node: SimulatedNode
+    ) {
         let backup = random.draw(below: 3) == 0 ? nil : disaster.backups[job.group]?.last
+        if let backup, let view = node.view(of: job.group) {
+            let start = try? RestoreStartStep.next(
+                from: record, in: view, to: backup.origin, opening: drawOpening(), replaces: true)
+            guard start == .replace else { return }
+        }
         let replacement = backup.map { Restoration.Replacement(backup: $0.name, position: $0.origin.position) }
         let isBehind = replacement.map { $0.position < restoration.origin.position } ?? true
         let replacesSurvivor = backup != nil && node.view(of: job.group)?.placement?.hasReplaceableSurvivor == true

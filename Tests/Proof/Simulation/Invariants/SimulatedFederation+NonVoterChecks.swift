@@ -46,12 +46,11 @@ extension SimulatedFederation {
                 + "\(epoch.number), and it \(obstacle == nil ? "may" : "may not") become active")
     }
 
-    /// I79: an open receipt names every non-voter whose disk can still unwrap the version. After a disaster, disks also
-    /// have keys of an abandoned history, which I35 follows.
+    /// I79: an open receipt names every non-voter whose disk can still unwrap the version.
     func checkReceipt(
         of version: KeyVersion, named name: String, key: SymbolicKey, in group: GroupID, _ history: WrapHistory
     ) {
-        guard !plan.hasDisaster, let receipt = history.view.receipt(for: version) else { return }
+        guard let receipt = history.view.receipt(for: version) else { return }
         let nonVoters = manager.work[manager.place(of: group)].everNonVoters
         for replica in history.holders.sorted() where nonVoters.contains(SimulatedNode.number(of: replica)) {
             guard !receipt.holders.contains(where: { $0.replica == replica.rawValue }) else { continue }

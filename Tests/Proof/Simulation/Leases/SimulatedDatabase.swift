@@ -10,6 +10,8 @@ struct SimulatedDatabase {
     var lockedUntil: UInt64?
     /// By account: the number of the history whose rows first showed its lease as pending.
     var pendingIn: [String: Int] = [:]
+    /// By account: the number of the history for whose lease it was created.
+    var createdIn: [String: Int] = [:]
     /// The history of the rows that were checked last; nil if they had no pending lease.
     var historyWithPendingLease: Int?
 }

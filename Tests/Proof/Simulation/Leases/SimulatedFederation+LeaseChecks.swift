@@ -17,9 +17,9 @@ extension SimulatedFederation {
         if let earlier = database.historyWithPendingLease, earlier != history { events.note(.pendingLeaseLost) }
         let hasPending = leases.contains { $0.state == .pending }
         database.historyWithPendingLease = hasPending ? history : nil
-        // The rows that a disaster leaves differ from the database until a program has compared them.
-        guard !plan.hasDisaster || disaster.stage == .ahead else { return }
-        for lease in leases where lease.state == .active {
+        // A disaster takes the rows back and leaves the database, so the accounts from before it can differ from them.
+        let isOfThisHistory = { [database] (account: String) in database.createdIn[account] ?? history == history }
+        for lease in leases where lease.state == .active && isOfThisHistory(lease.account) {
             guard let validUntil = database.accounts[lease.account] else {
                 return checker.fail("I75", "the active lease of \(lease.account) has no account")
             }
@@ -28,7 +28,7 @@ extension SimulatedFederation {
                 !isConfirmed || validUntil == lease.expiresAt, "I74",
                 "the renewal of \(lease.account) counts as confirmed, and the database has another end")
         }
-        for account in database.accounts.keys.sorted() {
+        for account in database.accounts.keys.sorted() where isOfThisHistory(account) {
             let hasLease = leases.contains { $0.account == account }
             checker.require(hasLease, "I75", "the lease of \(account) is gone before its account")
         }

@@ -91,7 +91,7 @@ extension SimulatedFederation {
         for lease in leases {
             // A program may die after any step.
             guard let work = DatabaseWork(for: lease, read: { view.resource($0) }), random.draw(below: 8) > 0,
-                perform(work)
+                perform(work, in: group)
             else { continue }
             let outcome = DatabaseWork.Outcome(work.step, of: lease.id, revision: lease.generation)
             later(about: lease, in: group) { current, view, date in
@@ -111,12 +111,13 @@ extension SimulatedFederation {
     }
 
     /// Returns whether the step is done.
-    private func perform(_ work: DatabaseWork) -> Bool {
+    private func perform(_ work: DatabaseWork, in group: GroupID) -> Bool {
         let account = work.lease.account
         switch work.step {
         case .create:
             checker.require(!database.removed.contains(account), "I72", "the removed account \(account) is made again")
             events.note(.accountCreated)
+            database.createdIn[account] = checker.groups[group]?.number
             database.accounts[account] = work.lease.expiresAt
         case .renew:
             guard database.accounts[account] != nil else { return false }

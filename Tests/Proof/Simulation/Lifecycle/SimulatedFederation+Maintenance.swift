@@ -155,7 +155,7 @@ extension SimulatedFederation {
     @discardableResult
     private func store(_ key: SymbolicKey, as number: EpochNumber, at holder: SimulatedHolder) -> Bool {
         guard let epoch = holder.view.epoch(number), epoch.isNeeded, epoch.keyCheckValue == [UInt8](bigEndian: key),
-            holder.node.disk.level != .full
+            holder.node.disk.level != .full, !missesEpochKeys(holder.node)
         else { return false }
         record(.local, holder.node, about: holder.group, "stores epoch key \(number)")
         holder.node.epochKeys[holder.group, default: [:]][number] = key

@@ -69,6 +69,16 @@ extension SimulationPlan {
         if !faults.isDisjoint(with: [.resources, .partners]) { draw(.caches, 1, in: 2) }
         draw(.backgroundWork, 1, in: 2)
         if admitsFloods { faults.insert(.floods) }
+        if !isReconfigured, choice("scripted-disaster").draw(below: 4) == 0 { drawScriptedDisaster() }
+    }
+
+    /// The recoveries of the directory come twice, because they have the most ways to go.
+    private mutating func drawScriptedDisaster() {
+        let kinds: [Faults] = [
+            .fencedRecoveries, [.fencedRecoveries, .earlierDisks], .missedRecoveries, .missedRecoveries, .missedMoves,
+            .lostEpochKeys,
+        ]
+        faults.formUnion(kinds[choice("kind-of-scripted-disaster").draw(below: kinds.count)])
     }
 
     private mutating func drawDisaster() {

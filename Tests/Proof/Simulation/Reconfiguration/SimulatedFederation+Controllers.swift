@@ -101,7 +101,7 @@ extension SimulatedFederation {
     private func isDispensable(_ group: GroupID, at node: SimulatedNode) -> Bool {
         guard let row = target.directory.group(group.rawValue), row.departure(of: node.replica.node)?.state == .released
         else { return false }
-        if row.replicas.isEmpty, node.view(of: group)?.blocksRemoval != true { return true }
+        if row.replicas.isEmpty, node.view(of: group)?.hasIrreplaceableData != true { return true }
         guard let leader = leader(of: group), let members = leader.core?.status(of: group)?.membership else {
             return false
         }
@@ -153,10 +153,6 @@ extension SimulatedFederation {
         operations[operation] = purpose
         turn(node, [.propose(group, payload, deadline: deadline(at: node), node.answer(to: operation))])
     }
-}
-
-extension KeyView {
-    fileprivate var blocksRemoval: Bool { keyCount > 0 || image().resources.contains { $0.id.has(.blocksRemoval) } }
 }
 
 extension LeaderStep {

@@ -1,8 +1,6 @@
-import Bytes
 import KeyModel
 import KeyReplication
 import Raft
-import Storage
 
 /// Operators who add, remove, promote and demote holders without a vote, and non-voters that stay away. They die for
 /// good by `nodeChanges`, and lose their disks by `wipes`, like any node.
@@ -77,12 +75,5 @@ extension SimulatedFederation {
         return manager.work.allSatisfy { work in
             work.nonVoters.allSatisfy { state.group(work.group.rawValue)?.nonVoterNodes.contains(UInt16($0)) == true }
         }
-    }
-
-    /// The production check of a recovery from a non-voter's log.
-    func hasKeysForRecovery(of group: GroupID, at node: SimulatedNode) -> Bool {
-        guard let holder = node.holder(of: group), let log = try? node.disk.store.log(of: group) else { return false }
-        let stored = holder.store.values.map { [UInt8](bigEndian: $0) }
-        return (try? holder.view.epochsLacked(forRecoveryOf: log, stored: stored))?.isEmpty == true
     }
 }

@@ -75,12 +75,14 @@ package struct Faults: OptionSet, Hashable, Sendable {
     package static let earlierDisks = Faults(rawValue: 1 << 40)
     /// As `fencedRecoveries`, and most holders of a placement serve its earlier history, since they missed the first.
     package static let missedRecoveries = Faults(rawValue: 1 << 41)
-    /// What gives the directory several lineages. No seed draws these, because they switch most other faults off.
+    /// What gives the directory several lineages.
     package static let lineages: Faults = [.fencedRecoveries, .earlierDisks, .missedRecoveries]
     /// A holder is away while its placement moves, and the other holders are then lost.
     package static let missedMoves = Faults(rawValue: 1 << 43)
-    /// The faults that decide where the one placement of their run is. No seed draws them.
-    package static let scripted: Faults = [.lineages, .missedMoves]
+    /// A holder cannot store the key of a new epoch, and the other holders are lost when that comes into use.
+    package static let lostEpochKeys = Faults(rawValue: 1 << 59)
+    /// The faults that decide where the one placement of their run is. They switch most other faults off.
+    package static let scripted: Faults = [.lineages, .missedMoves, .lostEpochKeys]
     /// The faults that stay on beside `scripted`.
     package static let withScripted: Faults = [
         .loss, .duplication, .reordering, .oneWayCuts, .partitions, .pauses, .crashes, .writeCrashes, .powerLoss,
@@ -176,7 +178,7 @@ package struct Faults: OptionSet, Hashable, Sendable {
         (.nonVoters, "non-voters"), (.caches, "caches"),
         (.backgroundWork, "background-work"), (.floods, "floods"),
         (.fencedRecoveries, "fenced-recoveries"), (.earlierDisks, "earlier-disks"),
-        (.missedRecoveries, "missed-recoveries"), (.missedMoves, "missed-moves"),
+        (.missedRecoveries, "missed-recoveries"), (.missedMoves, "missed-moves"), (.lostEpochKeys, "lost-epoch-keys"),
         (.strandedAppends, "stranded-appends"), (.overtakenLoads, "overtaken-loads"), (.laterHolders, "later-holders"),
         (.staleBackups, "stale-backups"), (.lateDestructions, "late-destructions"), (.backlogs, "backlogs"),
     ]

@@ -215,8 +215,10 @@ extension SimulatedFederation {
                     trace.absorb(operation << 20 ^ applied.position.index.rawValue)
                 }
             case .read(let operation, let result):
-                if case .client(let place)? = operations.removeValue(forKey: operation) {
-                    read(place, operation, result, at: node)
+                switch operations.removeValue(forKey: operation) {
+                case .client(let place): read(place, operation, result, at: node)
+                case .command(let next): next((try? result.get()) != nil)
+                default: break
                 }
             }
         }

@@ -61,6 +61,8 @@ package final class SimulatedFederation {
         case maintenance((Bool) -> Void)
         /// Is told the outcome, or nil where that is not known.
         case recovery((AppliedProposal?) -> Void)
+        /// Is told whether a quorum read, or the start of a history, has succeeded.
+        case command((Bool) -> Void)
     }
 
     package init(plan: SimulationPlan, keeping: Trace.Keeping = .nothing) {

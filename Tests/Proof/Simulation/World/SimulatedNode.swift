@@ -138,6 +138,8 @@ final class SimulatedNode {
     var isSwitchedOff = false
     /// Whether its process knows that it is fenced, and refuses all peers.
     var isFenced = false
+    /// Who last told it that it is fenced, and the true time of that.
+    var lastFence: (peer: String, at: UInt64)?
     /// Whether its shard has stored the fence.
     var hasStoredFence = false
     /// The incarnations that its directory named when it last judged its connections.

@@ -92,6 +92,7 @@ package struct SimulationPlan: Hashable, Sendable {
     var completed: SimulationPlan {
         if !faults.isDisjoint(with: .lineages) { return completedForLineages }
         if faults.contains(.missedMoves) { return completedForMissedMoves }
+        if faults.contains(.lostEpochKeys) { return completedForLostEpochKeys }
         guard isReconfigured, var unused = placements.first else { return self }
         var plan = self
         if hasDisaster {
@@ -160,6 +161,13 @@ package struct SimulationPlan: Hashable, Sendable {
         plan.pace = max(pace, 500_000_000)
         // The move and the recovery are to fall into the trouble.
         plan.trouble += 10_000_000_000
+        return plan
+    }
+
+    /// The federation of `missedMoves`, whose operators turn epochs over.
+    private var completedForLostEpochKeys: SimulationPlan {
+        var plan = completedForMissedMoves
+        plan.faults.formUnion([.lostEpochKeys, .turnover])
         return plan
     }
 

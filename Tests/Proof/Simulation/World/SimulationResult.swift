@@ -128,7 +128,7 @@ package enum RareEvent: Int, Hashable, Sendable, CaseIterable {
     case cloudGoalRaised, cloudGoalRefused, cloudChanged, cloudChangeRefused, movedWithinCloudGoal
     case cloudLost, writtenWithoutCloud
     case nonVoterAdded, nonVoterRemoved, nonVoterPromoted, voterDemoted, nonVoterAbandoned, epochWithoutNonVoter
-    case recoveredFromNonVoter
+    case recoveredFromNonVoter, recoveryApproved
     case epochTurnedOver, tenantKeyReplaced, crashInTurnover, wipeAttested
     case destroyedAtDeadline, destroyedOnRequest, destructionCancelled, receiptCompleted, versionImported
     case versionExported
@@ -152,6 +152,7 @@ package enum RareEvent: Int, Hashable, Sendable, CaseIterable {
     case recoveredFromFormerHolder, recoveredFromRemovedMember, unknownHolderFenced
     case recoveredFromFenced, crashUnderFence, promotedLearnerFenced, incarnationReused
     case placementRecoveredFromFenced, recoveredFromKeptStores, keptReplicaRemoved, incarnationPassed, moveAdopted
+    case epochKeyLost, rewrapLeftInLogTail, recoveredWithoutUnusedKey
     case earlierDiskTurnedAway, earlierDiskFenced, earlierDiskMetEmptyDisk
     case backupRestored, restoreTakenOver, restoreAbandoned, abandonRefused, changesRedone, heldPlacementOpened
     case keysRestoredInPart, versionReturned

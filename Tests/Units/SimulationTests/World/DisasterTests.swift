@@ -32,6 +32,8 @@ struct DisasterTests {
         ([.restores, .turnover, .resources, .leases, .schedules], [.pendingLeaseLost, .secretRenewed]),
         ([.recoveries, .returningDisks, .turnover, .resources, .leases, .schedules], [.pendingLeaseLost]),
         ([.recoveries, .returningDisks, .turnover, .nonVoters], [.recoveredFromNonVoter]),
+        ([.recoveries, .approvals], [.recoveryApproved]),
+        (.lostEpochKeys, [.epochKeyLost, .rewrapLeftInLogTail, .recoveredWithoutUnusedKey]),
         ([.restores, .writeCrashes], [.crashInHistoryStart]),
     ]
 

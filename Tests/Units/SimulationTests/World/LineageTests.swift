@@ -24,7 +24,8 @@ struct LineageTests {
         var totals = SimulationTotals()
         let always: UInt64 = cases(300, quick: 1)
         for seed: UInt64 in 1...300 where seed <= always || events.contains(where: totals.events.missing.contains) {
-            let result = SeedRun.result(of: seed, faults: SimulationPlan(seed: seed).faults.union(faults))
+            let others = SimulationPlan(seed: seed).faults.subtracting(.scripted)
+            let result = SeedRun.result(of: seed, faults: others.union(faults))
             #expect(result.violation == nil, "\(result.failure(commit: nil).joined(separator: "\n"))")
             totals.add(result)
         }

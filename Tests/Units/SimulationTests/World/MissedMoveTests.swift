@@ -12,7 +12,8 @@ struct MissedMoveTests {
         for seed: UInt64 in 1...300 where seed <= always || Self.events.contains(where: totals.events.missing.contains)
         {
             let added: Faults = seed.isMultiple(of: 2) ? [.missedMoves, .rivalOperators] : .missedMoves
-            let result = SeedRun.result(of: seed, faults: SimulationPlan(seed: seed).faults.union(added))
+            let others = SimulationPlan(seed: seed).faults.subtracting(.scripted)
+            let result = SeedRun.result(of: seed, faults: others.union(added))
             #expect(result.violation == nil, "\(result.failure(commit: nil).joined(separator: "\n"))")
             totals.add(result)
         }

@@ -4,7 +4,7 @@ import Testing
 @Suite("Random streams")
 struct RandomStreamTests {
     /// The faults that `seeds keep their plans` has its digest of. Leave a new fault out of this set.
-    private static let digested = Faults(rawValue: 0x65C9_2FFF_FFFF_FFFF)
+    private static let digested = Faults(rawValue: 0x65C9_2FFF_FFFF_FFFF).subtracting(.scripted)
 
     @Test func `seeds keep their plans`() {
         var digest = TraceHash()
@@ -18,7 +18,7 @@ struct RandomStreamTests {
 
     @Test func `some seed has each fault that needs no name`() {
         let drawn = (1...1000).reduce(into: Faults()) { $0.formUnion(SimulationPlan(seed: $1).faults) }
-        #expect(Faults.names.filter { !drawn.contains($0.fault) }.map(\.name) == Faults.scripted.union(.aimed).list)
+        #expect(Faults.names.filter { !drawn.contains($0.fault) }.map(\.name) == Faults.aimed.list)
     }
 
     @Test func `no stream depends on another one`() {

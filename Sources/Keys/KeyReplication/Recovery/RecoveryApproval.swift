@@ -1,21 +1,16 @@
 import Bytes
-import FederationOperations
 import KeyModel
-import KeyReplication
 import Raft
-import ServiceCore
 
 extension RecoveryPlan {
     /// No log can take votes now, so they are judged here, by the approvers that this replica knows.
-    mutating func count(
-        _ votes: [ApprovalVote], at runtime: PlacementRuntime, of core: NodeCore, requester: String
-    ) {
-        let approvers = runtime.view.approvers
-        guard !approvers.isEmpty, let best = survivors.first else { return }
+    mutating func count(_ votes: [ApprovalVote], of requester: String, _ evidence: NodeEvidence) {
+        guard let placement = evidence.placement, case let approvers = placement.view.approvers, !approvers.isEmpty
+        else { return }
         request = """
             claviger approval request v1
-            cluster: \(Hexadecimal.encode(core.clusterID)), group \(group)
-            placement: \(runtime.name)
+            cluster: \(Hexadecimal.encode(evidence.clusterID)), group \(group)
+            placement: \(placement.name)
             approvers: version \(approvers.version), \(approvers.required) of \(approvers.members.count)
             requester: \(requester)
             change: recover from node \(best.node)
@@ -23,7 +18,7 @@ extension RecoveryPlan {
               give up for good: \(lost.joined(separator: ", ")), and every write that only they have
 
             """
-        let verifier = P256ApprovalVerifier()
+        let verifier = placement.verifier
         let id = verifier.digest(Array(request.utf8))
         required = approvers.required
         approvedBy = approvers.members.filter { member in

@@ -1,30 +1,10 @@
-package import FederationOperations
-package import KeyModel
+import KeyModel
 import Raft
-
-/// What a caller asks of a recovery.
-package struct RecoveryRequest: Sendable {
-    /// The name of the placement, which is empty for the directory.
-    package var placement: String
-    /// The last index that the caller was shown; nil to make the plan only.
-    package var shownIndex: UInt64?
-    package var approvals: [ApprovalVote] = []
-    package var opening = Restoration.Opening()
-    /// The subjects that a recovery of the directory revokes again.
-    package var revocations: [String] = []
-    /// The fenced node from which the directory is recovered, or an empty name.
-    package var fencedNode = ""
-
-    package init(placement: String) { self.placement = placement }
-}
 
 /// What is left of a group that has lost its majority, as one survivor sees it. Times are milliseconds since 1970.
 package struct RecoveryPlan: Sendable {
     package let group: UInt64
-    /// The one with the most advanced log first: it has all that any of them knows to be committed.
-    package var survivors: [(node: String, log: LogReport)] = []
-    /// Voters and non-voters that do not answer.
-    package var lost: [String] = []
+    package let survey: SurvivorSurvey
     /// Every write that was acknowledged before this time is here; zero if not known.
     package var confirmedAt: Int64 = 0
     /// What approvers sign; empty where the placement has none.
@@ -43,11 +23,38 @@ package struct RecoveryPlan: Sendable {
     /// Lost nodes that are back already, as their next incarnation.
     package var returned: [String] = []
     package var isDone = false
-}
 
-extension RecoveryPlan {
+    package var survivors: [(node: String, log: LogReport)] { survey.survivors }
+    /// The survivor with the most advanced log: it has all that any of them knows to be committed.
+    package var best: (node: String, log: LogReport) { survey.survivors[0] }
+    /// Voters and non-voters that do not answer.
+    package var lost: [String] { survey.lost.map(\.node) }
+
+    /// The survey must have a survivor.
+    init(_ survey: SurvivorSurvey, _ evidence: NodeEvidence) {
+        group = evidence.group.rawValue
+        self.survey = survey
+        confirmedAt = evidence.own?.sinceQuorum.map { evidence.date - Int64($0 / .milliseconds(1)) } ?? 0
+        warnings = survey.silentLearners.map { node in
+            "node \(node) does not answer; if it has entries that the survivors lack, start it first. Otherwise, when "
+                + "it returns, it is fenced, or its replica loses those entries or halts"
+        }
+        if evidence.fence != nil {
+            warnings.append(
+                "receipts may omit a disk that became a holder after node \(evidence.node) was fenced: once every "
+                    + "placement is recovered, destroy the unused disks of all nodes")
+        }
+        noteOtherPlacements(in: evidence.directory, without: survey.lost.map(\.replica.rawValue))
+        if let view = evidence.placement?.view {
+            backupLocations = view.escrows.max { $0.lastBackupAt < $1.lastBackupAt }?.locations ?? []
+        } else {
+            revoked = evidence.directory.cluster?.revocations.map(\.subject) ?? []
+            lastCommandAt = evidence.directory.cluster?.clock ?? 0
+        }
+    }
+
     /// A fence is on a node, so it takes a voter from every placement that the node holds.
-    mutating func noteOtherPlacements(in state: DirectoryState, without replicas: [UInt64]) {
+    private mutating func noteOtherPlacements(in state: DirectoryState, without replicas: [UInt64]) {
         let nodes = replicas.compactMap { state.node(ReplicaID($0).node) }
         let isGone = { (node: DirectoryNode) in replicas.contains(node.replica) || !node.hasJoined }
         returned = nodes.filter { !isGone($0) }.map(\.name)

@@ -1,6 +1,6 @@
 import Cluster
-package import KeyModel
-import KeyReplication
+import KeyModel
+package import KeyReplication
 package import Peering
 package import Raft
 package import ServiceCore
@@ -12,23 +12,8 @@ extension PeerService {
     package static let logReport = PeerService(rawValue: 24)
 }
 
-/// Where the log of a replica ends. It needs no quorum, and tells nothing of what is in the log.
-package struct LogReport: Hashable, Sendable {
-    package let last: LogPosition
-    package let commit: LogIndex
-    package let term: Term
-    package let isLeader: Bool
-    /// Whether the replica has stopped and waits for a recovery. Older programs say neither this nor what follows.
-    package var isFenced = false
-    /// Whether the node is about to found the group.
-    package var isFounding = false
-    /// Counts the restores in the replica's history.
-    package var generation: UInt64 = 0
-
-    package var position: HistoryPosition {
-        HistoryPosition(generation: generation, term: last.term.rawValue, index: last.index.rawValue)
-    }
-
+/// How nodes ask each other where their logs end.
+extension LogReport {
     /// Asks a replica for its report. Returns nil if it does not answer, does not exist, or has stopped.
     package static func ask(_ replica: ReplicaID, about group: GroupID, from core: NodeCore) async -> LogReport? {
         let cluster = core.cluster

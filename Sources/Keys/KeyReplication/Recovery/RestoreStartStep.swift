@@ -1,0 +1,70 @@
+package import KeyModel
+
+/// How a restore begins in a working group, given what the placement has.
+package enum RestoreStartStep: Hashable, Sendable {
+    /// The placement is empty, or has a part of the same backup.
+    case load
+    /// What the placement has is given up first.
+    case replace
+    /// All rows are there, and the lost changes have yet to be repeated.
+    case redo
+
+    /// Throws where the backup cannot be restored now, and says what to do. Before the rows of a recovery are replaced,
+    /// the caller must also compare them with the backup.
+    ///
+    /// - Parameter replaces: whether a restore or a recovery that has not opened yet is given up for this one.
+    package static func next(
+        from record: PlacementRecord, in view: KeyView, to origin: Restoration.Origin, opening: Restoration.Opening,
+        replaces: Bool
+    ) throws(KMSError) -> RestoreStartStep {
+        let name = record.placement.name
+        guard let stage = record.stage else {
+            let isEmpty =
+                view.keyCount == 0 && !view.hasResources() && view.openEpochs.allSatisfy { $0.tenantKeys == 0 }
+            guard !record.isClosed else { throw KMSError(Refusal(.placementBeingRemoved, .placement(name))) }
+            guard isEmpty else {
+                throw KMSError(
+                    reason: .placementNotEmpty,
+                    "placement \(name) is not empty and is already open")
+            }
+            return .load
+        }
+        if replaces, record.restoration?.redoes == true, opening.firstStage == nil {
+            throw KMSError(
+                reason: .replacementDropsRedo,
+                "replacing this restore would undo the disables and revocations that it was begun to repeat")
+        }
+        if record.restoring == origin.backup {
+            if stage == .loading, !replaces { try checkKept(record.restoration, by: opening) }
+            return stage == .discarding ? .replace : .load
+        }
+        if replaces {
+            do throws(Refusal) {
+                try record.checkAbandonable(record.restoration?.attempt ?? 0, for: origin.position)
+            } catch {
+                throw KMSError(error)
+            }
+            return .replace
+        }
+        if let restoration = record.restoration, stage == .redoing, restoration.origin.backup == origin.backup,
+            opening.redoes, restoration.holds == opening.holds
+        {
+            return .redo
+        }
+        // Clients would retry the stage's own refusal until their time is up.
+        let refusal =
+            stage == .loading ? Refusal(.anotherRestoreUnfinished, .name(record.restoring)) : record.refusal(in: stage)
+        let canReplace = view.featureLevel >= FeatureLevel.safeRestores
+        throw KMSError(reason: .restoreUnfinished(refusal, canReplace: canReplace), refusal.message)
+    }
+
+    /// Whoever finishes another operator's restore must not open it sooner than that one meant to.
+    private static func checkKept(_ begun: Restoration?, by opening: Restoration.Opening) throws(KMSError) {
+        let dropsRedo = begun?.redoes == true && !opening.redoes
+        let dropsHold = begun?.holds == true && !opening.holds
+        guard dropsRedo || dropsHold else { return }
+        throw KMSError(
+            reason: .restoreOptionsDropped(redo: dropsRedo, hold: dropsHold),
+            "the interrupted restore was begun with options that this call omits")
+    }
+}
