@@ -68,7 +68,8 @@ extension PlacementController {
                 let status = core.cluster.publishedStatus(of: GroupID(group.id)), status.isFenced
             else { continue }
             try await requireNoLaterHistory(of: group, than: live)
-            try await record(.federation(.fencedReplicaRemoved(lastIndex: status.lastIndex.rawValue)), in: group.placement)
+            try await record(
+                .federation(.fencedReplicaRemoved(lastIndex: status.lastIndex.rawValue)), in: group.placement)
             try await removeReplica(of: group, sparing: needed)
             return .soon
         }

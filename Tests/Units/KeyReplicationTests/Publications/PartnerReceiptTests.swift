@@ -106,7 +106,7 @@ struct PartnerReceiptTests {
         _ = try pair.send(wiped)
         #expect(try pair.send(wanting).response.answer.status == .superseded && pair.key.versions[1].deliveries.isEmpty)
         try pair.subscribe()
-        try pair.pull()
+        try pair.pull(times: 2)
         _ = try pair.send(wiped)
         #expect(try pair.key.versions.map { $0.deliveries[0].isWiped } == [false, false])
     }
@@ -148,6 +148,7 @@ struct PartnerReceiptTests {
     /// Destroys version 1 or the whole key on both sides. Returns the subscriber's backup from before.
     private func wipeAfterBackup(wholeKey: Bool = false) throws -> [BackupItem] {
         try pair.rotateWithPartner()
+        pair.subscriber.time = pair.owner.time
         let backup = try pair.subscriber.backup()
         try pair.destroy(version: wholeKey ? nil : 1)
         try pair.owner.completeTurnover()
@@ -158,6 +159,13 @@ struct PartnerReceiptTests {
         return backup
     }
 
+    /// The receipts of a restored placement also wait for the disks that it has lost.
+    private func completeWipeAfterRestore() throws {
+        let lost = pair.subscriber.view.lifecycle.formerHolders.map(\.wipe.replica)
+        try pair.subscriber.accept(lost.map { .lifecycle(.attestWipe(replica: $0, by: pair.subscriber.principal)) })
+        try pair.subscriber.completeTurnover()
+    }
+
     @Test(arguments: [false, true])
     func `the restore of a subscriber reopens a receipt until its next turnover`(wholeKey: Bool) throws {
         let backup = try wipeAfterBackup(wholeKey: wholeKey)
@@ -166,7 +174,7 @@ struct PartnerReceiptTests {
             try pair.pull()
             #expect(try pair.receipt().goneFromStores == nil && pair.receipt().goneFromBackups == nil)
         }
-        try pair.subscriber.completeTurnover()
+        try completeWipeAfterRestore()
         try pair.pull()
         #expect(try pair.receipt().goneFromStores == pair.subscriber.time)
         #expect(try pair.state == (wholeKey ? .destroyed : .live) && !pair.key.publications[0].hasCopyDiverged)
@@ -181,7 +189,7 @@ struct PartnerReceiptTests {
         pair.subscriber = try restored(backup, at: pair.subscriber.time + 1000)
         try pair.pull(times: 2)
         #expect(try pair.receipt().partners[0].wipe == WipeDates() && pair.subscription?.pulls == true)
-        try pair.subscriber.completeTurnover()
+        try completeWipeAfterRestore()
         try pair.pull()
         #expect(try pair.receipt().partners[0].wipe.goneFromStores == pair.subscriber.time)
         #expect(try pair.subscription?.pulls == false && pair.key.publications[0].lease == nil)
