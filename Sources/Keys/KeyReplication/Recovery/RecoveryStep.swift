@@ -2,7 +2,7 @@ package import KeyModel
 import Raft
 
 /// What a node does about a request to go on with a placement, or the directory, whose majority is gone for good.
-/// docs/design/architecture.md has the reasons.
+/// docs/design/recovery.md has the reasons.
 package enum RecoveryStep: Sendable {
     /// The caller has asked for the plan only.
     case show(RecoveryPlan)

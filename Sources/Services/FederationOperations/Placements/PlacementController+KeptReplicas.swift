@@ -11,10 +11,10 @@ extension PlacementController {
     /// Whether the group was recovered or restored without this replica, whose node the directory had forgotten as a
     /// holder and so has not fenced.
     func isAbandoned(_ group: DirectoryGroup) async -> Bool {
-        guard let founder = group.founder, !group.involves(core.cluster.replica.node),
+        guard group.wasFoundedWithout(core.cluster.replica.node),
             let last = await LogReport.own(GroupID(group.id), at: core)?.last
         else { return false }
-        return last != .zero && last.term.rawValue < founder.term
+        return group.hasLeftBehind(last)
     }
 
     /// The replica of a placement that a recovered directory has forgotten, and that is in this group's way. It has the
@@ -52,19 +52,16 @@ extension PlacementController {
     func removeIfSuperseded(_ kept: PlacementRuntime, of group: DirectoryGroup) async throws(KMSError)
         -> NextPass
     {
-        // A group that was never reassigned or recovered was created after this replica, and has none of its keys.
-        let isSameGroup = group.version > 1 || group.founder != nil
-        // No recovery has compared the log of a node that the directory does not know as a holder.
-        guard isSameGroup, group.involves(core.cluster.replica.node) else {
+        guard group.maySupersedeReplica(of: core.cluster.replica.node) else {
             throw Self.refusalToRemove(kept, for: group)
         }
         return try await removeOnceLed(group)
     }
 
     func removeOnceLed(_ group: DirectoryGroup) async throws(KMSError) -> NextPass {
-        for replica in Set(group.holders + group.previous).sorted() where replica != own {
-            guard let needed = await NeededEpochKeys.ask(ReplicaID(replica), about: group, from: core),
-                let live = await LogReport.ask(ReplicaID(replica), about: GroupID(group.id), from: core),
+        for replica in group.possibleLeaders(beside: core.cluster.replica) {
+            guard let needed = await NeededEpochKeys.ask(replica, about: group, from: core),
+                let live = await LogReport.ask(replica, about: GroupID(group.id), from: core),
                 let status = core.cluster.publishedStatus(of: GroupID(group.id)), status.isFenced
             else { continue }
             try await requireNoLaterHistory(of: group, than: live)
@@ -76,10 +73,8 @@ extension PlacementController {
         return .after(.seconds(1))
     }
 
-    /// Holders that missed a recovery can form a majority again once the directory has forgotten it. They go on below
-    /// that recovery's term, and lack the keys that were made since.
     private func requireNoLaterHistory(of group: DirectoryGroup, than live: LogReport) async throws(KMSError) {
-        guard let kept = await LogReport.own(GroupID(group.id), at: core), kept.last.term > live.term else { return }
+        guard let kept = await LogReport.own(GroupID(group.id), at: core), !live.supersedes(kept.last) else { return }
         throw KMSError(
             .internalError,
             "this node keeps a later history of \(group.placement) than the one in service: keep its disk, and "

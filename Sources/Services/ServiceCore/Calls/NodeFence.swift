@@ -67,11 +67,7 @@ package final class NodeFence: Sendable {
             guard standing != judged else { return .settled }
             judged = standing
             cluster.storeLineage()
-            let own = cluster.replica
-            if let entry = state.node(own.node), entry.incarnation > own.incarnation {
-                let cause = DiskRefusal.Cause.fenced(incarnation: own.incarnation, newest: entry.incarnation)
-                cluster.enterFence(because: DiskRefusal(cause, of: node).text)
-            }
+            if let reason = state.fence(of: cluster.replica, named: node) { cluster.enterFence(because: reason) }
             // A fenced node may be connected to this one, and to none that made the decision.
             cluster.network.reconsiderPeers()
             return .settled

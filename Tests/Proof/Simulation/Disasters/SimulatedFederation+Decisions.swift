@@ -173,7 +173,7 @@ extension SimulatedFederation {
 
 extension SimulatedNode {
     /// Nil unless its replica works or is fenced.
-    fileprivate func logReport(of group: GroupID) -> LogReport? {
+    func logReport(of group: GroupID) -> LogReport? {
         guard let status = published(of: group), !status.isStopped || status.isFenced else { return nil }
         var report = LogReport(
             last: lastPosition(of: group), commit: status.commit, term: status.term,

@@ -52,10 +52,7 @@ extension SimulatedFederation {
         let incarnations = state.nodes.map(\.replica)
         guard incarnations != node.knownIncarnations else { return }
         node.knownIncarnations = incarnations
-        if let entry = state.node(UInt16(node.number)), entry.incarnation > node.incarnation {
-            let cause = DiskRefusal.Cause.fenced(incarnation: node.incarnation, newest: entry.incarnation)
-            return enterFence(node, because: DiskRefusal(cause, of: node.name).text)
-        }
+        if let reason = state.fence(of: node.replica, named: node.name) { return enterFence(node, because: reason) }
         for peer in node.judged.map(\.replica) where state.node(peer.node)?.incarnation ?? 0 > peer.incarnation {
             disconnect(peer, from: node)
         }

@@ -52,14 +52,14 @@ extension SimulatedFederation {
 
     // MARK: The other kept replicas
 
-    /// As in `PlacementController`, a kept replica goes once another holder leads a history that is not an earlier one.
-    func removeIfSuperseded(_ group: GroupID, at node: SimulatedNode) {
-        guard let leader = leader(of: group), answers(leader, node),
-            let needed = leader.view(of: group)?.neededCheckValues
+    /// The loop of `PlacementController` that asks the leader whether a kept replica may go.
+    func removeIfSuperseded(by row: DirectoryGroup, at node: SimulatedNode) {
+        let group = GroupID(row.id)
+        guard row.maySupersedeReplica(of: node.replica.node), let leader = leader(of: group), answers(leader, node),
+            row.possibleLeaders(beside: node.replica).contains(leader.replica),
+            let needed = leader.view(of: group)?.neededCheckValues, let live = leader.logReport(of: group)
         else { return }
-        guard node.lastPosition(of: group).term <= leader.lastPosition(of: group).term else {
-            return events.note(.laterHistoryKept)
-        }
+        guard live.supersedes(node.lastPosition(of: group)) else { return events.note(.laterHistoryKept) }
         checker.require(
             checker.groups[group]?.isLost == false, "I90",
             "group \(group.rawValue): \(node.name) removes its kept replica before a recovery has chosen a history")

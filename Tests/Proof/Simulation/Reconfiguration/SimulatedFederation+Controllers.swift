@@ -63,9 +63,10 @@ extension SimulatedFederation {
         if let departure = row.departure(of: UInt16(node.number)), departure.state == .released {
             return wipe(group, at: node, departure)
         }
-        if node.keepsReplica(of: group) {
-            if row.involves(UInt16(node.number)) { removeIfSuperseded(group, at: node) }
-            return
+        if node.keepsReplica(of: group) { return removeIfSuperseded(by: row, at: node) }
+        if row.wasFoundedWithout(node.replica.node), row.hasLeftBehind(node.lastPosition(of: group)) {
+            record(.management, node, about: group, "sets its replica aside")
+            return turn(node, [.setAside(group)])
         }
         guard node.place(of: group) != nil, let view = node.view(of: group) else {
             guard row.holders.contains(node.replica.rawValue) else { return }
