@@ -22,6 +22,10 @@ final class FencedRecovery {
     let isUnaware: Bool
     let job = Disaster.Job(group: SimulationPlan.directory, principal: "spiffe://simulation/operator/ann")
     var stage = Stage.ahead
+    /// Whether the second loss has become due.
+    var isDue = false
+    /// Whether the second loss was aimed at a version that a survivor had not applied. All usable stores rejoin then.
+    var hasCutOffVersion = false
     /// The holders that have yet to rejoin with their stores.
     var returning: [SimulatedNode] = []
     /// The holders that miss the first recovery, until operators stop them after the second.
@@ -67,12 +71,26 @@ extension SimulatedFederation {
             introduceNextDisk(of: recovery.source)
             if recovery.absentees.isEmpty, random.draw(below: 20) == 0 { movePlacement(from: recovery.source) }
             let isDue = recovery.isUnaware ? disaster.toRecover.allSatisfy(worksAgain) : recovery.source.hasStoredFence
-            if isDue, random.draw(below: 40) == 0 { loseSurvivors(recovery) }
+            guard isDue else { return }
+            if random.draw(below: 40) == 0 { return loseSurvivors(recovery) }
+            let isFirstTime = !exchange(&recovery.isDue, with: true)
+            if isFirstTime, !recovery.isUnaware, random.draw(below: 2) == 0 { awaitUnappliedVersion(recovery) }
         case .recovering: if recovery.job.busyUntil <= now { continueFromSource(recovery) }
         case .recovered:
             for node in recovery.returning { rejoinWithStores(node, in: recovery) }
             stopEarlierHistory(in: recovery)
         }
+    }
+
+    /// Loses the survivors as soon as one of them has stored a key version without knowing that it is committed. That
+    /// lasts for one message's way, so chance hardly ever leaves such a log for a remnant.
+    private func awaitUnappliedVersion(_ recovery: FencedRecovery) {
+        guard recovery.stage == .ahead, let group = plan.placements.first?.group else { return }
+        guard trusted.contains(where: { hasUnappliedVersion(of: group, at: $0) }) else {
+            return schedule(at: now + 2_000_000) { self.awaitUnappliedVersion(recovery) }
+        }
+        recovery.hasCutOffVersion = true
+        loseSurvivors(recovery)
     }
 
     /// Operators may have run the node with an empty disk for a while, and its peers remember that incarnation.
@@ -148,7 +166,8 @@ extension SimulatedFederation {
         observeDirectory()
         checkGroupNumbersAreNew()
         recovery.returning = nodes.filter {
-            !recovery.isUnaware && $0 !== recovery.source && hasUsableStores($0) && random.draw(below: 2) == 0
+            !recovery.isUnaware && $0 !== recovery.source && hasUsableStores($0)
+                && (recovery.hasCutOffVersion || random.draw(below: 2) == 0)
         }
         if plan.faults.contains(.missedRecoveries) { recovery.returning = [holderOfLaterHistory] }
         bringAbsenteesBack(recovery)

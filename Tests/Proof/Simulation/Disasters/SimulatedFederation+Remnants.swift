@@ -94,24 +94,35 @@ extension SimulatedFederation {
     /// I91: a remnant has every key version that the replica had applied, or had in its log and any replica applied.
     private func checkHasAllVersions(_ remnant: SimulatedRemnant, of node: SimulatedNode) {
         let group = remnant.group
-        guard let view = node.view(of: group), let history = checker.groups[group, on: node.replica],
-            let log = try? node.disk.store.log(of: group)
-        else { return }
-        var committed = view.image().keys
-        for index in (view.position.index.rawValue + 1..<log.lastIndex.rawValue + 1).map({ LogIndex($0) }) {
-            guard history.applied[index]?.term == (try? log.term(at: index)),
-                case .key(let outcome) = history.outcomes[index], let key = outcome.key
-            else { continue }
-            if key.versions.count > view.key(key.id)?.key.versions.count ?? 0 { events.note(.remnantHadUnappliedKey) }
-            committed.append(key)
-        }
-        for key in committed where key.origin == nil {
+        guard let view = node.view(of: group) else { return }
+        if hasUnappliedVersion(of: group, at: node) { events.note(.remnantHadUnappliedKey) }
+        for key in view.image().keys + unappliedKeys(of: group, at: node) where key.origin == nil {
             let kept = remnant.keys.first { $0.id == key.id }
             for version in key.versions where version.wrapped != nil {
                 checker.require(
                     kept?.version(version.number)?.accounts(for: version) == true, "I91",
                     "the remnant of \(node.name) lacks version \(version.number) of \(key.name)")
             }
+        }
+    }
+
+    /// Whether the node's log has a committed key version that its rows lack.
+    func hasUnappliedVersion(of group: GroupID, at node: SimulatedNode) -> Bool {
+        unappliedKeys(of: group, at: node).contains { key in
+            key.origin == nil && key.versions.count > node.view(of: group)?.key(key.id)?.key.versions.count ?? 0
+        }
+    }
+
+    /// The keys as those entries leave them which the node has stored, and which only other replicas have applied.
+    private func unappliedKeys(of group: GroupID, at node: SimulatedNode) -> [Key] {
+        guard let applied = node.view(of: group)?.position.index, let log = try? node.disk.store.log(of: group),
+            applied < log.lastIndex, let history = checker.groups[group, on: node.replica]
+        else { return [] }
+        return (applied.rawValue + 1...log.lastIndex.rawValue).map { LogIndex($0) }.compactMap { index in
+            guard history.applied[index]?.term == (try? log.term(at: index)),
+                case .key(let outcome) = history.outcomes[index]
+            else { return nil }
+            return outcome.key
         }
     }
 

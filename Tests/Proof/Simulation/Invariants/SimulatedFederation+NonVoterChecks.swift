@@ -17,6 +17,7 @@ extension SimulatedFederation {
                 "group \(group.rawValue): the non-voter \(voter.label) votes")
             if !isFounder, work.everNonVoters.contains(number) { events.note(.nonVoterPromoted) }
         }
+        // The event counts demotions by operators, and not a founder that returns the vote of its recovery.
         guard !plan.hasDisaster else { return }
         for learner in new.learners where old.allVoters.contains(learner) { events.note(.voterDemoted) }
     }

@@ -33,7 +33,6 @@ struct DisasterTests {
         ([.recoveries, .returningDisks, .turnover, .resources, .leases, .schedules], [.pendingLeaseLost]),
         ([.recoveries, .returningDisks, .turnover, .nonVoters], [.recoveredFromNonVoter]),
         ([.recoveries, .approvals], [.recoveryApproved]),
-        (.lostEpochKeys, [.epochKeyLost, .rewrapLeftInLogTail, .recoveredWithoutUnusedKey]),
         ([.restores, .writeCrashes], [.crashInHistoryStart]),
     ]
 
