@@ -45,6 +45,8 @@ final class SimulatedPartnership {
     var pullingUntil: [Int: UInt64] = [:]
     /// Whether all that the faults have left is settled. The pulls stop then, so that both sides can come to rest.
     private(set) var isAtRest = false
+    /// Whether the run has ended with a violation in the subscriber's federation.
+    private(set) var hasSubscriberFailed = false
     /// By side: the end of its log when the last proposal that could unsettle the partners had arrived.
     private var backlogEnds: [String: UInt64] = [:]
     private var lastAttestedAt: UInt64 = 0
@@ -56,7 +58,7 @@ final class SimulatedPartnership {
         guard plan.faults.contains(.partners) else { return nil }
         let plans = plan.partnerPlans
         let publishing = SimulatedFederation(plan: plans.owner, keeping: keeping)
-        let subscribing = SimulatedFederation(plan: plans.subscriber)
+        let subscribing = SimulatedFederation(plan: plans.subscriber, keeping: keeping)
         guard let published = publishing.plan.placements.first, let subscribed = subscribing.plan.placements.first
         else { return nil }
         owner = Side(federation: publishing, placement: published, name: "shop")
@@ -72,7 +74,7 @@ final class SimulatedPartnership {
     var streams: RandomStreams { owner.federation.streams }
     var hasHadDisaster: Bool { owner.history + subscriber.history > 0 }
 
-    /// Runs both federations to their end. The trace is the owner's, and has the steps of the link.
+    /// Runs both federations to their end. The owner's trace has the steps of the link.
     func run() -> Violation? {
         var running = [owner.federation, subscriber.federation]
         defer { for side in [owner, subscriber] { side.federation.end() } }
@@ -91,7 +93,8 @@ final class SimulatedPartnership {
             guard case .ended(let violation) = next.step() else { continue }
             running.removeAll { $0 === next }
             guard var violation else { continue }
-            if next === subscriber.federation { violation.text = "at the subscriber: \(violation.text)" }
+            hasSubscriberFailed = next === subscriber.federation
+            if hasSubscriberFailed { violation.text = "at the subscriber: \(violation.text)" }
             return violation
         }
         return nil
@@ -216,6 +219,11 @@ extension SimulationPlan {
         var subscriber = SimulationPlan(
             seed: seed ^ 1 << 62, faults: owner.faults.subtracting([.approvals, .upgrades]))
         subscriber.placements = Array(subscriber.placements.prefix(1))
+        if skipsDays {
+            // These faults give the subscriber keys of its own, whose waiting periods are judged in true time.
+            subscriber.faults.subtract([.turnover, .lostEpochKeys])
+            subscriber.limits = Limits()
+        }
         // A run about lineages changes the rule of its placement.
         if let allowed = owner.completed.placements.first?.jurisdictions,
             subscriber.completed.placements.first?.jurisdictions.allSatisfy(allowed.contains) == false
@@ -228,11 +236,6 @@ extension SimulationPlan {
         subscriber.trouble = owner.trouble
         subscriber.stores = stores
         subscriber.luck = luck
-        if skipsDays {
-            // The waiting periods of the subscriber's own keys are judged in true time.
-            subscriber.faults.remove(.turnover)
-            subscriber.limits = Limits()
-        }
         if faults.contains(.backlogs) { owner.slowDownForBacklog() }
         let spared = faults.contains(.staleBackups) ? 2 : choice("partners/spared-side").draw(below: 3)
         if spared == 1 { subscriber.faults.subtract(.disasters) }

@@ -55,7 +55,9 @@ package enum SeedRun {
         (result.trace, result.events) = (federation.trace, federation.events)
         (result.coreSteps, result.time) = (federation.steps, federation.now)
         if let subscriber = partnership?.subscriber.federation {
-            for byte in "\(subscriber.trace.hash)".utf8 { result.trace.absorb(UInt64(byte)) }
+            var other = subscriber.trace
+            if partnership?.hasSubscriberFailed == true { swap(&result.trace, &other) }
+            for byte in "\(other.hash)".utf8 { result.trace.absorb(UInt64(byte)) }
             result.events += subscriber.events
             result.coreSteps += subscriber.steps
         }
