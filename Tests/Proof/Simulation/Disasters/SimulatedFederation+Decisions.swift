@@ -109,8 +109,16 @@ extension SimulatedFederation {
     func proceed(_ job: Disaster.Job, at node: SimulatedNode, _ step: @escaping () -> Void) {
         let delay = 2 * plan.distance + random.milliseconds(0..<(random.draw(below: 4) == 0 ? 600 : 20))
         job.busyUntil = now + delay + 100_000_000
-        schedule(at: now + delay) { [process = node.process] in
-            if node.process == process, node.condition == .running { step() }
+        schedule(at: now + delay) { [process = node.process] in self.run(step, in: process, of: node) }
+    }
+
+    /// A pause only delays a command. Its operator may have begun another one by then.
+    private func run(_ step: @escaping () -> Void, in process: UInt64, of node: SimulatedNode) {
+        guard node.process == process else { return }
+        switch node.condition {
+        case .running: step()
+        case .paused: schedule(at: now + 20_000_000) { self.run(step, in: process, of: node) }
+        case .down: break
         }
     }
 

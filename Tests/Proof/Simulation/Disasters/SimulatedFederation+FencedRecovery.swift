@@ -83,7 +83,7 @@ extension SimulatedFederation {
     }
 
     /// Loses the survivors as soon as one of them has stored a key version without knowing that it is committed. That
-    /// lasts for one message's way, so chance hardly ever leaves such a log for a remnant.
+    /// lasts for one message's way, so chance seldom leaves such a log for a remnant.
     private func awaitUnappliedVersion(_ recovery: FencedRecovery) {
         guard recovery.stage == .ahead, let group = plan.placements.first?.group else { return }
         guard trusted.contains(where: { hasUnappliedVersion(of: group, at: $0) }) else {

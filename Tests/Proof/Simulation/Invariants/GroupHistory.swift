@@ -123,6 +123,10 @@ final class GroupHistory {
         lastApplied = shared
         let kept = firstIndexes
         for payload in requests.keys where kept[payload] == nil { requests[payload] = .some(nil) }
+        // A write that only the abandoned history has accepted may still wait at the founder, and takes effect again.
+        for payload in wraps.resources.wasAccepted.keys where kept[payload] == nil {
+            wraps.resources.wasAccepted[payload] = false
+        }
         keys = [:]
         services = []
         loads = last == .zero ? [(.zero, false)] : loads.filter { $0.index <= last }

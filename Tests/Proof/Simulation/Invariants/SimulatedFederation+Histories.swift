@@ -166,7 +166,8 @@ extension InvariantChecker {
     /// Whether this write makes a founder the only member, which is the one change that needs no overlapping quorums.
     func goesOnAlone(_ apply: GroupApply, on replica: ReplicaID) -> Bool {
         let alone = Membership(voters: [replica])
-        guard let known = groups[apply.group], let start = known.start, start.founder == replica,
+        // The founder may have died before it applied its entry, and return after that history was abandoned too.
+        guard let known = groups[apply.group, on: replica], let start = known.start, start.founder == replica,
             start.position == apply.applied, apply.membership == alone
         else { return false }
         known.change(to: alone, at: start.position.index)
