@@ -7,7 +7,7 @@ package import Raft
 package enum FoundingStep: Hashable, Sendable {
     /// The group has a history and a majority.
     case useGroup
-    /// The node marks itself as founding, makes the claim, and then asks for `start`. An older directory takes no claim.
+    /// The node marks itself as founding, makes the claim, and then asks for `start`. Older directories take no claim.
     case found(GroupClaim?)
 
     /// Throws if anything is left of the placement that a restore would replace unseen.

@@ -2,8 +2,8 @@ import Cluster
 package import KeyModel
 package import Raft
 
-/// When a node stops a replica that a recovery has left behind, and when it may remove that. Such a replica can have the
-/// only copy of a key, so in doubt it stays.
+/// When a node stops a replica that a recovery has left behind, and when it may remove that. Such a replica can have
+/// the only copy of a key, so in doubt it stays.
 extension DirectoryGroup {
     /// Whether the group was recovered or restored while the directory did not know the node as a holder, and so has
     /// not fenced it.

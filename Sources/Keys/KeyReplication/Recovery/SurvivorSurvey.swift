@@ -95,7 +95,7 @@ package struct SurvivorSurvey: Sendable {
             return
         }
         guard present == replica, answer != .silent else {
-            // The log may end before the node's disk was replaced. The new disk may vote by now, so a silent one is lost.
+            // The log may end before the node's disk was replaced. The new one may vote, so it is lost if silent.
             let hasJoined = evidence.row != nil && evidence.directory.node(replica.node)?.hasJoined == true
             lost.removeAll { $0.replica.sharesNode(with: replica) }
             return lost.append((node, hasJoined && answer == .silent ? present : replica))

@@ -34,7 +34,7 @@ struct RecoveryStepTests {
             scene.evidence.directory.nodes[1] = Scene.node(2, incarnation: 2)
             scene.answer(2, incarnation: 2, with: Scene.log(60, isLeader: true))
         },
-        .init("a holder that the log does not know", "from n1 without n2 n3 n4") { scene in
+        .init("a holder that the log does not know", "from n1 without n2 n3 n4, warned") { scene in
             scene.evidence.directory.groups[0].nonVoters = Scene.replicas(4)
         },
         .init("a non-voter with an equal log", ordinary) { scene in
