@@ -18,6 +18,8 @@ struct LostEpochKey {
     let moment: Moment
     /// Until then nobody watches the survivor's log closely.
     var watchedUntil: UInt64 = 0
+    /// Until then the survivor stores no epoch key. That outlasts the keys which are on their way at the loss.
+    var missesKeysUntil = UInt64.max
 }
 
 /// One holder cannot store the key of a new epoch, and the others are lost when that epoch comes into use. Operators
@@ -32,7 +34,7 @@ extension SimulatedFederation {
 
     /// Whether the node's disk takes no epoch keys at present.
     func missesEpochKeys(_ node: SimulatedNode) -> Bool {
-        disaster.lostEpochKey != nil && disaster.stage == .ahead && node === survivor
+        now < disaster.lostEpochKey?.missesKeysUntil ?? 0 && node === survivor
     }
 
     /// Brings an epoch into use without the survivor, and strikes at the chosen moment.
@@ -56,6 +58,7 @@ extension SimulatedFederation {
         guard hasCome(aim.moment, in: group) else {
             return schedule(at: now + 1_000_000) { self.watchSurvivor(of: group) }
         }
+        disaster.lostEpochKey?.missesKeysUntil = now + 1_000_000_000
         strike(holdersWithEpochKey)
     }
 
