@@ -11,7 +11,7 @@ struct LineageTests {
             [
                 .recoveredFromFenced, .crashUnderFence, .promotedLearnerFenced, .incarnationReused,
                 .incarnationPassed, .placementRecoveredFromFenced, .recoveredFromKeptStores, .keptReplicaRemoved,
-                .moveAdopted, .recoveredFromUnaware, .forgottenRecoveryFenced,
+                .moveAdopted, .recoveredFromUnaware, .forgottenRecoveryFenced, .remnantWritten, .remnantGivenUp,
             ]
         ),
         (.earlierDisks, [.earlierDiskTurnedAway, .earlierDiskFenced, .earlierDiskMetEmptyDisk]),

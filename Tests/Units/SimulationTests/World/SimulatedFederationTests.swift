@@ -171,9 +171,10 @@ struct SimulatedFederationTests {
         let rarest: Set<RareEvent> = [
             .leaderCrashInJoint, .outsiderWithheld, .stalenessRefusedUnderClockFault, .quarantined,
         ]
+        let scripted: [RareEvent] = MissedMoveTests.events + LostEpochKeyTests.events
         let elsewhere =
             Self.changes.flatMap(\.events) + DisasterTests.kinds.flatMap(\.events) + PartnershipTests.events
-            + LineageTests.kinds.flatMap(\.events) + MissedMoveTests.events
+            + LineageTests.kinds.flatMap(\.events) + scripted
             + PinnedSeedTests.situations.flatMap(\.events).compactMap(RareEvent.init(name:))
         #expect(totals.events.missing.filter { !rarest.contains($0) && !elsewhere.contains($0) } == [])
     }
