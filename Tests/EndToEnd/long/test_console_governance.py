@@ -1,7 +1,6 @@
 """The console's pages about access, approvals and health, in a browser."""
 
 import hashlib
-import json
 
 from console_pages import call_as_operator
 from console_people import (
@@ -61,7 +60,10 @@ def test_an_approver_signs_the_text_that_is_shown_and_the_used_request_is_listed
     governed.claviger(*command)
     browser.wait_for(
         "the use is on record",
-        lambda: f"approved in request {request}" in json.dumps(anns.call("approvals/history", placement="bank")),
+        lambda: any(
+            (record["step"]["kind"], record["step"]["request"]) == ("use", request)
+            for record in anns.call("approvals/history", placement="bank")["result"]["records"]
+        ),
     )
     browser.click("Ended")
     row = browser.find("tr", request[:12]).text

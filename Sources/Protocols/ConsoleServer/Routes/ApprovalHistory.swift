@@ -14,6 +14,7 @@ struct ApprovalHistory: Encodable {
         let resource: String
         let outcome: String
         let effect: String
+        let step: ApprovalStep
     }
 
     /// How many records one search takes from one holder.
@@ -68,11 +69,13 @@ struct ApprovalHistory: Encodable {
         request.newestFirst = true
         var count = 0
         try await source.read(request, by: client) { page in
-            for record in page.map(\.record) where record.effectText.contains("request ") {
+            for record in page.map(\.record) {
+                guard let step = ApprovalStep(record) else { continue }
                 records.insert(
                     Record(
                         time: record.time / 1_000_000, principal: record.principal, action: record.action,
-                        resource: record.resource, outcome: record.outcome.rawValue, effect: record.effectText))
+                        resource: record.resource, outcome: record.outcome.rawValue, effect: record.effectText,
+                        step: step))
                 count += 1
             }
             return count < Self.limit

@@ -9,7 +9,8 @@ import { navigate, url } from "../lib/router.js";
 import { pagedTable, pagesOf } from "../lib/table.js";
 import { badge, card, emptyState, notice, withCommands } from "../lib/ui.js";
 
-/** @typedef {{time: number, principal: string, action: string, resource: string, outcome: string, effect: string}} Line */
+/** @typedef {{kind: "wait" | "approval" | "rejection" | "use", request: string, approvers: string[], change: string}} Step */
+/** @typedef {{time: number, principal: string, action: string, resource: string, step: Step}} Line */
 /** @typedef {{records: Line[], unread: string[], isCut: boolean}} History */
 /**
  * @typedef {object} Ended
@@ -23,11 +24,6 @@ import { badge, card, emptyState, notice, withCommands } from "../lib/ui.js";
  * @property {Set<string>} approvedBy
  * @property {Set<string>} rejectedBy
  */
-
-// Records keep these words in every release.
-const WAITING = /^request ([0-9a-f]{64}) has \d+ of \d+ approvals(?:: (.*))?/s;
-const VOTE = /^(approval|rejection) of request ([0-9a-f]{64}) by (\S+): (.*)/s;
-const USE = /(?:^|; )approved in request ([0-9a-f]{64}) by \[([^\]"]*)\]$/;
 
 const PERIODS = [1, 7, 30, 90, 400];
 
@@ -98,22 +94,17 @@ function ended(records, present) {
     found.set(id, known);
     return known;
   };
-  for (const { time, principal: caller, action, resource, outcome, effect } of records.sort(
-    (a, b) => a.time - b.time,
-  )) {
-    const waiting = outcome === "approvalRequired" && WAITING.exec(effect);
-    const vote = outcome === "ok" && action === "approve" && VOTE.exec(effect);
-    const use = outcome === "ok" && !vote && USE.exec(effect);
-    if (waiting) {
-      const request = Object.assign(entry(waiting[1]), { time, action, requester: caller });
-      request.change ||= [action, resource, waiting[2]?.split("; ")[0]].filter(Boolean).join(" ");
-    } else if (vote) {
-      const request = Object.assign(entry(vote[2]), { time, change: vote[4] });
-      (vote[1] === "approval" ? request.approvedBy : request.rejectedBy).add(vote[3]);
-    } else if (use) {
-      const request = Object.assign(entry(use[1]), { time, requester: caller, isUsed: true });
+  for (const { time, principal: caller, action, resource, step } of records.sort((a, b) => a.time - b.time)) {
+    const request = Object.assign(entry(step.request), { time });
+    for (const name of step.approvers) (step.kind === "rejection" ? request.rejectedBy : request.approvedBy).add(name);
+    if (step.kind === "wait") {
+      Object.assign(request, { action, requester: caller });
+      request.change ||= [action, resource, step.change].filter(Boolean).join(" ");
+    } else if (step.kind === "use") {
+      Object.assign(request, { requester: caller, isUsed: true });
       request.change ||= `${action} ${resource}`;
-      for (const name of use[2].split(", ")) request.approvedBy.add(name);
+    } else {
+      request.change = step.change;
     }
   }
   for (const { id, state, change, requester, approvedBy, rejectedBy } of present) {
