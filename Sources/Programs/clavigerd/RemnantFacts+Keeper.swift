@@ -1,10 +1,18 @@
 import Backup
+import KeyModel
 import RemnantOperations
 import Verification
 
 extension RemnantFacts {
-    /// A folder that cannot be listed may hide remnants, so it counts as one that cannot be read.
     static func all(of keeper: RemnantKeeper) -> [RemnantFacts] {
+        let unwritten = keeper.unwritten.map { placement in
+            RemnantFacts(of: placement.rawValue, in: RemnantStore.folderName, standing: .unwritten)
+        }
+        return onDisk(of: keeper) + unwritten
+    }
+
+    /// A folder that cannot be listed may hide remnants, so it counts as one that cannot be read.
+    private static func onDisk(of keeper: RemnantKeeper) -> [RemnantFacts] {
         guard let standings = try? keeper.standings() else {
             return [RemnantFacts(of: "", in: RemnantStore.folderName, standing: .unreadable)]
         }

@@ -76,6 +76,7 @@ package final class RemnantKeeper: Sendable {
         if let failed = failedWrites.withLock({ $0[placement] }), .now < failed.until { throw failed.error }
         do {
             try await inTurn { [self] in try await write(group, of: placement) }
+            failedWrites.withLock { $0[placement] = nil }
             trigger.fire()
         } catch {
             let failure = KMSError(
@@ -102,6 +103,12 @@ package final class RemnantKeeper: Sendable {
     package func standings() throws -> [(name: RemnantName, standing: RemnantStanding)] {
         let known = reviews.withLock { $0.mapValues(\.standing) }
         return try files.store.list().map { ($0, known[$0] ?? .notCompared) }
+    }
+
+    /// The placements whose rows wait for a remnant that cannot be written. Rows that still wait are tried again soon
+    /// after the pause, so an older failure is over.
+    package var unwritten: [PlacementName] {
+        failedWrites.withLock { $0.filter { .now < $0.value.until + Self.longPause }.keys.sorted() }
     }
 
     /// Whether this node's disk can still open keys of the placement without a replica. True in doubt.

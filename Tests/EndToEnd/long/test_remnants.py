@@ -137,6 +137,7 @@ def test_a_replica_stays_while_no_remnant_can_be_written(site):
     bring_west_back(site)
     log = site.federation.directory / "nodes" / WEST / "log"
     wait_for("the node says why the replica stays", lambda: "no remnant of them could be" in log.read_text())
+    assert await_finding(site, "because the files cannot be written")["severity"] == "failure"
 
     obstacle.unlink()
 

@@ -7,6 +7,8 @@ package struct RemnantFacts: Sendable {
         case source(keyVersions: Int, secretVersions: Int)
         case awaitsFullStrength
         case unreadable
+        /// The replica stays stopped in its place.
+        case unwritten
     }
 
     let placement: String
@@ -43,6 +45,12 @@ extension Diagnosis {
                 (
                     .failure, "that cannot be read",
                     "keep this disk, and see the node's log for the cause. \(giveUp)"
+                )
+            case .unwritten:
+                (
+                    .failure, "in its stopped replica, because the files cannot be written",
+                    "keep this disk, and check that '\(remnant.folder)' in the node's data directory has free space "
+                        + "and can be written. The node's log has the cause"
                 )
             case .awaitsFullStrength:
                 (

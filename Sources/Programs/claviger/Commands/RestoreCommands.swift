@@ -198,6 +198,7 @@ struct RestoreCommand: AsyncParsableCommand {
             others,
             result.missingApprovals.map(Self.text(ofMissingApprovals:)) ?? unchecked,
             replace ? "the data of an unopened restore or recovery is removed from the placement first" : nil,
+            replace ? "so are secrets that the backup may have deleted: 'claviger doctor' then names a remnant" : nil,
             "\(result.laterBackups.count.counted("later backup is", "later backups are")) skipped",
             "writes after \(result.time ?? "-") (entry \(manifest.index)) are lost, \(effectOfLoss)",
             result.protections?.text, result.federation?.text ?? FederationPart.absence, loss.text,

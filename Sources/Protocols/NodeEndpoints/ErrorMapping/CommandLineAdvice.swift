@@ -28,7 +28,7 @@ package enum CommandLineAdvice {
     package static func forFencedNode(_ node: String, canReturn: Bool) -> String {
         guard canReturn else { return "this disk cannot rejoin the federation: stop the node, and set the disk aside" }
         return "`claviger doctor` says whether its stores are still needed; `claviger node rejoin \(node) "
-            + "--keep-stores` takes it back and removes only replicas whose placement works without them"
+            + "--keep-stores` takes it back, and keeps a remnant of each replica that has lost"
     }
 
     fileprivate static func text(for request: KMSError.PendingApproval) -> String {
