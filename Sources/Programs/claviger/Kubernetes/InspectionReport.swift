@@ -125,20 +125,28 @@ struct InspectionReport: Encodable {
         of placement: String, for check: VersionCheck, by client: FailoverClient,
         until deadline: ContinuousClock.Instant
     ) async throws {
-        var token = ""
-        repeat {
+        var next: String? = ""
+        while let token = next {
             guard ContinuousClock.now < deadline else { throw CommandFailure("listing the keys outlasted --timeout") }
             let page = try await client.listKeys(prefix: "\(placement)/", pageSize: 1000, pageToken: token)
-            // The owner's plugins have made other `key_id`s for the versions of a copy.
-            let own = page.keys.filter { !$0.hasOrigin }
-            takeNames(from: own, of: placement)
-            warnings += check.warnings(about: own, of: placement)
-            token = page.nextPageToken
-        } while !token.isEmpty && counts.contains { $0.placement == placement && $0.lacksName }
+            next = take(page, of: placement, for: check)
+        }
     }
 
-    // Inlined into an async function this crashes the optimizer (Swift 6.3).
+    /// Returns the token of the next page, or nil if none is needed. Inlined into an async function, this crashes the
+    /// optimizer (Swift 6.3).
     @inline(never)
+    private mutating func take(_ page: Claviger_V1_ListKeysResponse, of placement: String, for check: VersionCheck)
+        -> String?
+    {
+        // The owner's plugins have made other `key_id`s for the versions of a copy.
+        let own = page.keys.filter { !$0.hasOrigin }
+        takeNames(from: own, of: placement)
+        warnings += check.warnings(about: own, of: placement)
+        let lacksNames = counts.contains { $0.placement == placement && $0.lacksName }
+        return lacksNames && !page.nextPageToken.isEmpty ? page.nextPageToken : nil
+    }
+
     private mutating func takeNames(from keys: [Claviger_V1_Key], of placement: String) {
         let names = Dictionary(keys.map { (Hexadecimal.encode($0.id), $0.name) }) { first, _ in first }
         for index in counts.indices where counts[index].placement == placement && counts[index].lacksName {
