@@ -1,7 +1,7 @@
 """Provokes the refusals by which clients decide, at nodes of each release and of today.
 
-Today's nodes send the reason. The releases send the sentences in `ReleasedRefusals.swift`, from which a Swift test reads
-the same reasons.
+Today's nodes send the reason. The releases send the sentences in `ReleasedRefusals.swift`, from which a Swift test
+reads the same reasons.
 """
 
 import json

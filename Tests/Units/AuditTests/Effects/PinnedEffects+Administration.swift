@@ -85,9 +85,11 @@ extension PinnedEffects {
         Pin("restoreBackup", "rows given up for backup B", .restore(.rowsGivenUp(forBackup: "B"))),
         Pin("restoreBackup", "chunk 1 of backup B", .restore(.chunk(1, backup: "B"))),
         Pin(
-            "restoreBackup", "backup B restored: 2 keys", .restore(.finished(backup: "B", keys: 2, isRehearsal: false))),
+            "restoreBackup", "backup B restored: 2 keys",
+            .restore(.finished(backup: "B", keys: 2, isRehearsal: false))),
         Pin(
-            "restoreBackup", "backup B rehearsed: 2 keys", .restore(.finished(backup: "B", keys: 2, isRehearsal: true))),
+            "restoreBackup", "backup B rehearsed: 2 keys",
+            .restore(.finished(backup: "B", keys: 2, isRehearsal: true))),
         Pin("manageNodes", "disks from before backup B are turned away", .restore(.olderDisksTurnedAway(backup: "B"))),
         Pin("restoreBackup", "restore abandoned", .restore(.abandoned)),
         Pin(

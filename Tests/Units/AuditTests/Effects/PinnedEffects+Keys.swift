@@ -202,7 +202,8 @@ extension PinnedEffects {
         Pin("pullKeys", "wiped versions that it declares: 3", .partner(.versionsDeclaredWiped(count: 3))),
         Pin("pullKeys", "declares that its copy is wiped", .partner(.copyDeclaredWiped)),
         Pin(
-            "subscribeKey", "to eu/acme/a of partner shop", .partner(.subscribed(source: "eu/acme/a", partner: "shop"))),
+            "subscribeKey", "to eu/acme/a of partner shop",
+            .partner(.subscribed(source: "eu/acme/a", partner: "shop"))),
         Pin("destroyKey", "subscription removed", .partner(.subscriptionRemoved)),
         Pin("destroyKey", "not reported to the owner", .partner(.removalNotReported)),
         Pin("pullKeys", "from partner shop", .partner(.pulledFrom(partner: "shop"))),
