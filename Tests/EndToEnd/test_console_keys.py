@@ -146,7 +146,8 @@ def test_a_change_that_waits_for_approvers_links_to_its_request(console, browser
     browser.log_in(console, "/secrets?placement=eu&tenant=nobody")
     source = """
         const [{confirmChange}, {CallError}] = await Promise.all([import("/lib/change.js"), import("/lib/api.js")]);
-        const run = () => Promise.reject(new CallError("approvalRequired", arguments[0]));
+        const approval = {placement: "eu", request: "0a1b"};
+        const run = () => Promise.reject(new CallError("approvalRequired", arguments[0], approval));
         confirmChange({title: "Change?", body: "", action: "Change", command: () => [], run});
     """
     browser.script(f"return (async () => {{ {source} }})()", refusal)
