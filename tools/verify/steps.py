@@ -57,7 +57,7 @@ STEPS: tuple[Step, ...] = (
     _make("chart", "test-kubernetes", needs="deps-chart"),
     _single(Part("demo-kubernetes", partial(checks.kubernetes_demo), needs=("deps-kubernetes",))),
     _benchmark("bench-leases", Pace.ALONE, _LEASES, needs=("deps-databases",)),
-    _benchmark("bench-costs", Pace.WAITING, _COSTS, needs=("deps-costs",)),
+    _benchmark("bench-costs", Pace.ALONE, _COSTS, needs=("deps-costs",)),
     _benchmark("bench-audit", Pace.ALONE, [_BENCH, "audit"]),
     _benchmark("bench-balance", Pace.ALONE, [_BENCH, "balance"]),
     _benchmark("bench-cache", Pace.LOADED, [_BENCH, "cache"]),
