@@ -122,6 +122,7 @@ let package = Package(
         .target(name: "DatabasePasswords", dependencies: ["Bytes", "COpenSSL", crypto]),
         .target(name: "StreamEncryption", dependencies: ["Bytes", "Files", crypto]),
         .target(name: "DataKeyCaching"),
+        .target(name: "RecoveryPlanning", dependencies: ["KeyModel"]),
         .target(
             name: "AuditFormats",
             dependencies: [
@@ -131,6 +132,7 @@ let package = Package(
         .target(
             name: "Backup",
             dependencies: [
+                "KeyModel",
                 "Bytes", "CGFShare", "COpenSSL", "Files", "KeyCrypto", "Sovereignty", "TimeFormats", crypto,
             ],
             linkerSettings: [.linkedLibrary(":libgfshare.a")]),
@@ -286,6 +288,7 @@ let package = Package(
         .target(
             name: "NodeEndpoints",
             dependencies: [
+                "HistoryMessages",
                 "Sovereignty", "Bytes", "Addressing", "UnaryGRPC", "KeyModel", "ClientAPI", "Telemetry", "Files",
                 "Identity",
                 "KeyOperations", "AuditFormats", "Compliance", "StrictJSON", "Raft", "Verification", "AccessOperations",
@@ -370,9 +373,11 @@ let package = Package(
                 "Addressing", "Files", "Transport", "UnaryGRPC", "ClientAPI", "Telemetry", "Topology", "Identity",
                 "Authority", "Enrollment", nio, nioPosix, protobuf, x509, asn1, logging,
             ]),
+        .target(name: "HistoryMessages", dependencies: ["ClientAPI", "KeyModel"]),
         .target(
             name: "Administration",
             dependencies: [
+                "HistoryMessages", "RecoveryPlanning",
                 "AuditFormats", "Backup", "Bytes", "ClientAPI", "Compliance", "Files", "Identity", "KeyModel",
                 "ProgramSupport", "Sovereignty", "TimeFormats", "Topology", "Verification", "YAMLGuard", arguments, nio,
                 "KeyFormats", asn1, crypto, x509, "TraceContext", "PolicyText",
@@ -380,6 +385,7 @@ let package = Package(
         .target(
             name: "BackupJobs",
             dependencies: [
+                "HistoryMessages", "RecoveryPlanning", "Verification",
                 "Administration", "AuditFormats", "Backup", "Bytes", "ClientAPI", "Files", "KeyCrypto", "KeyModel",
                 "ObjectStorage", "ProgramSupport", "Sovereignty", "YAMLGuard", nio, protobuf,
             ]),
@@ -736,7 +742,7 @@ let rooms: KeyValuePairs = [
     "Sources/Keys": [
         "Audit", "AuditFormats", "Backup", "CGFShare", "Compliance", "COpenSSL", "CPKCS11", "KeyCrypto", "KeyModel",
         "KeyFormats", "KeyReplication", "Sealing", "StreamEncryption", "DatabasePasswords", "DataKeyCaching",
-        "PolicyText",
+        "PolicyText", "RecoveryPlanning",
     ],
     "Sources/Services": [
         "DrillOperations",
@@ -752,7 +758,7 @@ let rooms: KeyValuePairs = [
         "ClavigerClient", "ClientAPI", "Enrollment", "KubernetesKMS", "NodeEndpoints", "SealControl", "Signer",
         "ClientSigning", "Serving", "AWSKMS", "FailoverProxy", "HTTPEndpoints", "HTTPFormats", "VaultAPI",
         "VaultMigration",
-        "KMIP", "DatabaseDrivers", "DatabaseServing", "CacheSidecar",
+        "KMIP", "DatabaseDrivers", "DatabaseServing", "CacheSidecar", "HistoryMessages",
     ],
     "Sources/Programs": ["claviger", "claviger-database", "claviger-kms-plugin", "clavigerd"],
     "Tests/Harness": ["EtcdClient", "FederationHarness", "InMemoryTables", "TestSupport"],

@@ -1,5 +1,6 @@
 import Bytes
 import FoundationEssentials
+package import KeyModel
 import Sovereignty
 import TimeFormats
 
@@ -19,7 +20,9 @@ package struct BackupManifest: Codable, Hashable, Sendable {
 
     package static let sizeLimit = 900_000
     /// The highest format that this version reads.
-    package static let newestFormat = 2
+    package static let newestFormat = 3
+    /// How many marks of the trail a manifest has.
+    private static let markCount = 64
 
     package var format = 1
     package var cluster = ""
@@ -38,7 +41,7 @@ package struct BackupManifest: Codable, Hashable, Sendable {
     package var epochs: [Epoch] = []
     /// SHA-256 of each chunk as it is stored, in the order of their items.
     package var chunks: [String] = []
-    /// Counts the restores in the placement's history. This and what follows are in format 2 only.
+    /// Counts the restores in the placement's history. This and what follows are from format 2 on.
     package var generation: UInt64?
     /// How many of the first chunks hold the federation's revocations, policies and topology.
     package var federationChunks: Int?
@@ -46,6 +49,14 @@ package struct BackupManifest: Codable, Hashable, Sendable {
     package var sharesLocation: String?
     /// The check value of the group's first epoch key. It differs whenever the placement was founded anew.
     package var founding: String?
+    /// The last marks of the placement's trail. In format 3 only.
+    private var marks: TrailText?
+
+    /// The last marks, and with them the backup's end. Nil below format 3.
+    package var trail: Trail? {
+        get { marks?.trail }
+        set { marks = newValue.flatMap { TrailText($0.suffix(Self.markCount)) } }
+    }
 
     package init() {}
 
@@ -84,7 +95,8 @@ package struct BackupManifest: Codable, Hashable, Sendable {
     }
 
     private var fitsFormat: Bool {
-        guard format == 2 else {
+        guard (format == 3) == (trail != nil), (marks == nil) == (trail == nil) else { return false }
+        guard format >= 2 else {
             return generation == nil && federationChunks == nil && sharesLocation == nil && founding == nil
         }
         return generation ?? .max < 1 << 60 && (0...chunks.count).contains(federationChunks ?? 0)

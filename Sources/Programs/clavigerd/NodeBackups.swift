@@ -29,7 +29,7 @@ struct NodeBackups: Sendable {
         return [
             BackupHandler(backups: backups, custodians: CustodianService(core: core), node: core.node),
             RestoreHandler(restores: restores, admission: admission, node: core.node),
-            RecoveryHandler(recovery: recovery),
+            RecoveryHandler(recovery: recovery), HistoryHandler(histories: HistoryService(core: core)),
         ]
     }
 

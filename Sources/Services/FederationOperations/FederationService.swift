@@ -2,7 +2,7 @@ import Audit
 import Cluster
 import KeyCrypto
 package import KeyModel
-import KeyReplication
+package import KeyReplication
 package import Peering
 import Raft
 package import ServiceCore
@@ -125,6 +125,11 @@ package final class FederationService: Sendable {
         guard let name = try? PlacementName(group.placement), let view = core.placements[name]?.view else { return nil }
         let generation = view.placement?.generation
         return view.position.index.rawValue <= group.applied ? generation : nil
+    }
+
+    /// The rows of a replica. Nil for the directory, and while the replica is empty.
+    package func rows(of group: GroupCondition) -> KeyView? {
+        core.placements.all.first { $0.group.rawValue == group.id && $0.view.placement != nil }?.view
     }
 
     /// Epoch keys in this node's own store, by placement.

@@ -14,6 +14,9 @@ package struct InMemoryKeyTable: KeyTable, Equatable, Sendable {
     private var lifecycleRow = LifecycleRecord()
     private var usageRows = SortedRows<KeyID, KeyUsage>()
     private var backupRow = BackupSettings()
+    private var headRow: TrailHead?
+    private var marksRow = Trail()
+    private var ledgerRow = HistoryLedger()
     private var escrowRows = SortedRows<RowBytes, EpochEscrow>()
     private var anchorRows = SortedRows<UInt64, AuditAnchor>()
     private var policyRows = SortedRows<RowBytes, Policy>()
@@ -116,6 +119,14 @@ package struct InMemoryKeyTable: KeyTable, Equatable, Sendable {
 
     package func backupSettings() -> BackupSettings { backupRow }
     package mutating func setBackupSettings(_ settings: BackupSettings) { backupRow = settings }
+
+    package func trailHead() -> TrailHead? { headRow }
+    package mutating func setTrailHead(_ head: TrailHead) { headRow = head }
+    package func earlierMarks() -> Trail { marksRow }
+    package mutating func setEarlierMarks(_ trail: Trail) { marksRow = trail }
+    package func ledger() -> HistoryLedger { ledgerRow }
+    package mutating func setLedger(_ ledger: HistoryLedger) { ledgerRow = ledger }
+
     package func escrow(_ checkValue: [UInt8]) -> EpochEscrow? { escrowRows[RowBytes(checkValue)] }
     package func escrows() -> [EpochEscrow] { escrowRows.rows }
     package mutating func put(_ escrow: EpochEscrow) { escrowRows[RowBytes(escrow.checkValue)] = escrow }

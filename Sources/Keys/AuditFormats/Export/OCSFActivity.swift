@@ -175,7 +175,7 @@ enum OCSFActivity: Int {
         case .remnantErased: .delete
         case .begunWithCutList, .rowsGivenUp, .chunk, .olderDisksTurnedAway, .abandoned, .withLaterChanges,
             .versionsAdded, .versionsAddedWithCutList, .closedForRedo, .repeated, .repeatedInPart, .redoEnded, .opened,
-            .adopted:
+            .adopted, .sourceNoted, .lostWritesRepeated, .warningsAcknowledged, .concluded:
             nil
         }
     }

@@ -167,6 +167,7 @@ extension ApprovalGate {
             let lines = Self.describe(step, of: try KeyStateMachine.placement(of: &table))
             guard case .beginPartial(let partial) = step else { return lines }
             return (lines ?? []) + Self.describeResources(of: partial, in: &table)
+        case .history(let command): return Self.describe(command)
         default: return nil
         }
     }
@@ -175,7 +176,7 @@ extension ApprovalGate {
         switch step {
         case .begin(let origin, _, _, _) where record.restoring != origin.backup:
             return ["restore backup \(quoted(origin.backup)), with its policies and approvers"]
-        case .abandon(_, let next?) where record.needsApprovalToReplace && record.restoring != next.backup:
+        case .abandon(_, let next?) where record.needsApproval(toBeReplacedBy: next.backup):
             return ["remove all keys, and restore backup \(quoted(next.backup)), with its policies and approvers"]
         case .beginPartial(let partial):
             let subject = partial.key.map { "key \($0)" } ?? "the keys of tenant \(partial.tenant)"

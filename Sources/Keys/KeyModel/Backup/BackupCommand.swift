@@ -21,6 +21,9 @@ package enum BackupCommand: Hashable, Sendable {
     case recordBackup(NewestBackup, issuedAt: Int64, interval: Int64)
     /// What the command's principal found of their shares, by the check values of the epoch keys.
     case reportShares(present: [[UInt8]], missing: [[UInt8]])
+
+    /// From feature level `markedHistories` on.
+    case history(HistoryCommand)
 }
 
 /// A row as a backup has it. What would be too large for one log entry is cut into several items.
@@ -41,6 +44,13 @@ package enum BackupItem: Hashable, Sendable {
     /// From feature level `resources` on, as what follows. The parts of a stored body precede their resource.
     case resourcePart(ResourcePart)
     case resource(Resource)
+    /// From feature level `markedHistories` on, as what follows.
+    case branch(Branch)
+    /// Without a place, it is a step or a warning that waits in the ledger. With one, it is a write from the log of a
+    /// remnant, which a merge repeats.
+    case write(LostWrite)
+    /// The last item, so that no part of a backup passes for all of it.
+    case trail(Trail)
 
     /// The resource that the item belongs to, or nil.
     package var resourceID: ResourceID? {
@@ -48,6 +58,15 @@ package enum BackupItem: Hashable, Sendable {
         case .resourcePart(let part): part.id
         case .resource(let resource): resource.id
         default: nil
+        }
+    }
+
+    /// Whether the item needs the feature level `markedHistories`.
+    package var concernsHistories: Bool {
+        switch self {
+        case .branch, .write, .trail: true
+        case .key(let key): key.versions.contains { $0.madeAs != nil }
+        default: false
         }
     }
 

@@ -12,6 +12,8 @@ package indirect enum CommandOutcome: Hashable, Sendable {
     case secretVersion(SecretVersion)
     case rejected(Rejection)
 
+    package var isRejection: Bool { if case .rejected = self { true } else { false } }
+
     /// The error for the caller, or nil.
     package var refusal: KMSError? {
         if case .rejected(let rejection) = self { KMSError(rejection) } else { nil }

@@ -125,6 +125,9 @@ package struct KeyVersion: Hashable, Sendable {
     package var createdInVaultAt: Int64?
     /// One for each partner that was ever given the version. From feature level `publications` on.
     package var deliveries: [Delivery] = []
+    /// The number that the version had in the history that made it, if a merge found that number in use. Its
+    /// ciphertexts and signatures name that number. From feature level `markedHistories` on.
+    package var madeAs: KeyVersionNumber?
 
     package init(
         number: KeyVersionNumber, state: KeyState, wrapped: WrappedKeyMaterial?, createdAt: Int64,
@@ -136,6 +139,9 @@ package struct KeyVersion: Hashable, Sendable {
         self.createdAt = createdAt
         self.activatedAt = activatedAt
     }
+
+    /// The number that its ciphertexts and signatures name.
+    package var originalNumber: KeyVersionNumber { madeAs ?? number }
 
     /// The number of the tenant key that opens it; nil once destroyed.
     package var tenantKey: TenantKeyNumber? {

@@ -40,6 +40,9 @@ extension Refusal.Reason {
         case .alreadySubscribed, .subscribedToOtherKey, .wipeStillReported: .alreadyExists
         case .cacheAgeOutOfRange: .invalidRequest
         case .keyNotCacheable, .versionStillCached: .invalidKeyState
+        case .malformedSource, .noSuchSource: .invalidRequest
+        case .tooManySources: .quotaExceeded
+        case .mergeNotBegun, .warningsChanged: .generationConflict
         case .unknownResourceKind: .unsupported
         case .malformedResourceName, .malformedResource, .resourceBodyTooLarge, .resourceEntrySize,
             .resourceChangedTwice:

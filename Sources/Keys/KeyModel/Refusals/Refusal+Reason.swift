@@ -443,5 +443,12 @@ extension Refusal {
         case cacheAgeOutOfRange = 2640
         case keyNotCacheable = 2641
         case versionStillCached = 2642
+
+        // Other histories
+        case malformedSource = 2700
+        case noSuchSource = 2701
+        case tooManySources = 2702
+        case mergeNotBegun = 2703
+        case warningsChanged = 2704
     }
 }

@@ -20,6 +20,12 @@ enum RefusalWording {
             "max_versions must be from 0 to {0}, and delete_version_after must be from 0 to 100 years",
         .cacheAgeOutOfRange: "a cache policy has a maximum age of 1 second to 24 hours",
         .keyNotCacheable: "{0} makes no data keys, so it has no cache policy: that requires an aes-256 key",
+        .malformedSource: "the description of a remnant or a backup is malformed",
+        .noSuchSource:
+            "the placement has no record of {0} with this digest: run `claviger recover` to list its sources",
+        .tooManySources: "the placement has {0} remnants and backups on record: merge or discard some of them first",
+        .mergeNotBegun: "the merge of {0} has ended, or another caller has taken it over: retry the command",
+        .warningsChanged: "the placement has further warnings by now: retry the command to see them",
         .versionStillCached: """
         callers' caches may seal under version {0} of {1} until {2}, and those messages could not be opened: retry \
         after that time

@@ -78,6 +78,7 @@ extension DirectoryState {
     /// `holders` and `lifecycle` are from the rows into which the whole backup is loaded.
     package func disksAfterBackup(of group: DirectoryGroup, holders: [Holder], lifecycle: LifecycleRecord) -> [Wipe] {
         let named = lifecycle.formerHolders.map { ReplicaID($0.wipe.replica) }
+            .filter { $0.incarnation != MergeSource.remnantIncarnation }
         var lost: [UInt64] = []
         for entry in nodes where group.holderNodes.contains(entry.number) && entry.incarnation > 1 {
             // The directory does not know since when a node holds the group, so its previous disk is in doubt.

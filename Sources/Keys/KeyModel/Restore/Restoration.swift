@@ -72,6 +72,12 @@ package struct Restoration: Hashable, Sendable {
     package var hasNewKeys = false
     /// The approvers from before, who are in force again when the rows are discarded.
     package var formerApprovers = ApproverSet()
+    /// The end of the survivor that a recovery went on from. This and what follows from level `markedHistories` on.
+    package var survivorEnd: TrailPlace?
+    /// Whether the placement is held only until the sources that are at hand are merged.
+    package var awaitsSources = false
+    /// The source that is to replace the rows, if that was approved; otherwise empty.
+    package var successor = ""
 
     package init(_ stage: Stage, origin: Origin, attempt: UInt64) {
         self.stage = stage

@@ -26,7 +26,12 @@ package enum DirectoryStateMachine {
         }
         do {
             try checkGeneration(command, in: &table)
-            return try dispatch(command, in: &table, enforcement)
+            let outcome = try dispatch(command, in: &table, enforcement)
+            if var record = table.cluster(), record.featureLevel >= FeatureLevel.markedHistories {
+                record.noteWrite(by: command.header, at: position)
+                table.setCluster(record)
+            }
+            return outcome
         } catch {
             return .rejected(error)
         }

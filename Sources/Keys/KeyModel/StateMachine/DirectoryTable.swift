@@ -64,6 +64,9 @@ package struct ClusterRecord: Hashable, Sendable {
     package var lostStores: [[UInt8]] = []
     /// The backup whose policies are being installed; empty for none.
     package var restoringPolicies = ""
+    /// The trail without the writes of its head. This and what follows from feature level `markedHistories` on.
+    package var earlierMarks = Trail()
+    package var trailHead: TrailHead?
 
     package init(
         cluster: [UInt8], operators: [String], nextGroup: UInt64 = 2, clock: Int64,

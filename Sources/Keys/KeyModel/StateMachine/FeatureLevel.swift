@@ -49,8 +49,10 @@ package enum FeatureLevel {
     package static let nonVoters = codedRefusals
     /// Partial answers for clients that do not say that they see the mark.
     package static let partialAnswers = codedRefusals
+    /// Trails, the ledger of other histories, merges, and audit records that say what a redo must do.
+    package static let markedHistories: UInt32 = 6
     /// The newest behaviour which this program knows.
-    package static let highest = codedRefusals
+    package static let highest = markedHistories
 
     /// Throws unless the level in force has the behaviour.
     static func validate(_ wanted: UInt32, inForce level: UInt32) throws(Refusal) {

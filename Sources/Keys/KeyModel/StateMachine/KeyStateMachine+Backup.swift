@@ -40,6 +40,7 @@ extension KeyStateMachine {
         case .restore(let items): return try restore(items, in: &table)
         case .finishRestore: return try finishRestore(&table)
         case .restoration(let step): return try apply(step, gate, now: now, in: &table)
+        case .history(let command): return try apply(command, gate, now: now, in: &table)
         case .recordBackup(let backup, let issuedAt, let interval):
             if interval > 0 { settings.interval = interval }
             forgetMissingShares(of: backup.epochKeys, in: &table)
@@ -96,6 +97,7 @@ extension KeyStateMachine {
             guard table.placement()?.restoration == nil else { throw Refusal(.restoreTakenOver) }
             if case .beginRestore(let backup) = command { try checkRestorable(backup, in: &table) }
         case .restoration(let step): try check(step, in: &table)
+        case .history(let command): try check(command, in: &table)
         case .recordBackup(_, let issuedAt, let interval):
             try FeatureLevel.validate(FeatureLevel.safeRestores, inForce: table.featureLevel())
             try check(.completeBackup(issuedAt: issuedAt, interval: interval), in: &table)

@@ -47,6 +47,7 @@ extension KeyStateMachine {
             guard NameRules.isPrintable(principal, 1...PrincipalPattern.longest), table.holder(replica) == nil,
                 confirmDeparture(of: replica, attestedBy: principal, now: now, in: &table)
             else { throw Refusal(.noSuchFormerHolder) }
+            forgetRemnants(of: replica, in: &table)
         }
         return .accepted
     }

@@ -21,6 +21,10 @@ extension KeyStateMachine {
             try change(&table) { $0.restoration?.entries &+= 1 }
             return try restore(items, in: &table)
         case .finish(let opening, _):
+            // No trail tells that a source without marks is the one that was restored.
+            if let source = table.placement().flatMap({ SourceName($0.restoring) }) {
+                changeLedger(in: &table) { $0.change(source) { $0.state = .merged } }
+            }
             try change(&table) { record in
                 record.restoring = ""
                 record.restoration?.holds = opening.holds
@@ -41,7 +45,9 @@ extension KeyStateMachine {
             partial.grantedAt = now
             try change(&table) { $0.partialRestore = partial }
         case .add(let key, let grants, let backup):
-            return try add(key, grants: grants, of: backup, by: principal, now: now, in: &table)
+            let outcome = try add(key, grants: grants, of: backup, by: principal, now: now, in: &table)
+            try redoPendingSteps(index: gate.index, now: now, in: &table) { $0.key == key.id }
+            return outcome
         case .addResources(let changes, let backup):
             return try add(changes, of: backup, by: principal, now: now, in: &table)
         case .finishPartial(let backup):
@@ -80,7 +86,7 @@ extension KeyStateMachine {
         }
     }
 
-    private static func change<Table: KeyTable>(
+    static func change<Table: KeyTable>(
         _ table: inout Table, _ body: (inout PlacementRecord) -> Void
     ) throws(Refusal) {
         var record = try placement(of: &table)
@@ -94,6 +100,7 @@ extension KeyStateMachine {
         var restoration = Restoration(.loading, origin: origin, attempt: attempt)
         restoration.formerApprovers = table.placement()?.restoration?.formerApprovers ?? table.approvers()
         _ = try beginRestore(of: origin.backup, in: &table)
+        forgetHistory(in: &table)
         try change(&table) { record in
             record.restoration = restoration
             let highest = max(record.generation, origin.position.generation)
@@ -116,10 +123,14 @@ extension KeyStateMachine {
         }
         guard let stage = opening.firstStage, present.restoreRefusal == nil else { return }
         var restoration = present.restoration ?? Restoration(stage, origin: origin, attempt: attempt)
-        if present.restoration == nil { restoration.formerApprovers = table.approvers() }
+        if present.restoration == nil {
+            restoration.formerApprovers = table.approvers()
+            restoration.survivorEnd = table.trail().end
+        }
         restoration.stage = stage
         restoration.redoes = restoration.redoes || opening.redoes
-        restoration.holds = opening.holds || present.restoration != nil
+        restoration.holds = opening.holds || present.isHeld && !restoration.awaitsSources
+        restoration.awaitsSources = false
         try change(&table) { $0.restoration = restoration }
     }
 
@@ -169,6 +180,7 @@ extension KeyStateMachine {
         }
         table.setApprovers(restoration.formerApprovers)
         table.setBackupSettings(BackupSettings())
+        forgetHistory(in: &table)
         try change(&table) { $0.restoration = nil }
         // Old files keep the removed rows, and the epoch key opens them.
         replaceEpochAndTenantKeys(in: &table)
@@ -220,15 +232,16 @@ extension PlacementRecord {
         restoration?.stage = stage
     }
 
-    fileprivate func require(_ stage: Restoration.Stage, of attempt: UInt64) throws(Refusal) {
+    func require(_ stage: Restoration.Stage, of attempt: UInt64) throws(Refusal) {
         guard let restoration else { throw Refusal(.noRestoreUnderWay) }
         guard restoration.attempt == attempt else { throw Refusal(.restoreTakenOver) }
         guard restoration.stage == stage else { throw Refusal(.restoreInAnotherStage) }
     }
 
     /// Whether approvers, if there are any, decide on a replacement: they guarded the rows, or the empty placement.
-    package var needsApprovalToReplace: Bool {
-        restoration.map { $0.origin.isRecovery || !$0.formerApprovers.isEmpty } ?? true
+    package func needsApproval(toBeReplacedBy backup: String) -> Bool {
+        guard restoring != backup, restoration?.successor != backup else { return false }
+        return restoration.map { $0.origin.isRecovery || !$0.formerApprovers.isEmpty } ?? true
     }
 
     /// For the `expectedGeneration` of a command with new wraps, read before they are made; zero where the rows are

@@ -7,6 +7,11 @@ extension KeyStateMachine {
     static func checkNotRestoring<Table: KeyTable>(_ command: KeyCommand, in table: inout Table) throws(Refusal) {
         switch command.body {
         case .backup(.restoration(let step)) where !step.isPartial: return
+        case .backup(.history(.noteRemnant)), .backup(.history(.forgetRemnant)), .backup(.history(.noteBackup)): return
+        case .backup(.history(.redo)), .backup(.history(.awaitSources)), .backup(.history(.giveWay)),
+            .backup(.history(.acknowledge)):
+            guard let record = table.placement(), record.stage != .redoing else { return }
+            if let refusal = record.restoreRefusal { throw refusal }
         case .initialize, .admitHolder, .removeHolder, .updatePlacement, .assignReplicas, .raiseFeatureLevel,
             .beginEpoch, .recordReceipt, .activateEpoch, .retireEpoch, .access(.vote),
             .backup(.beginRestore), .backup(.restore), .backup(.finishRestore), .maintenance(.confirmRewrap),
@@ -85,6 +90,9 @@ extension KeyStateMachine {
     private static func restore<Table: KeyTable>(
         _ item: BackupItem, of placement: Placement, under epoch: EpochNumber, in table: inout Table
     ) throws(Refusal) {
+        if item.concernsHistories {
+            try FeatureLevel.validate(FeatureLevel.markedHistories, inForce: table.featureLevel())
+        }
         switch item {
         case .lifecycle(var settings, let elapsed):
             settings.auditRetention = auditRetention(restoring: settings.auditRetention, in: &table)
@@ -129,6 +137,15 @@ extension KeyStateMachine {
         case .approvers(let approvers): table.setApprovers(approvers)
         case .resourcePart(let part): try restore(part, in: &table)
         case .resource(let resource): try restore(resource, in: placement.name, &table)
+        case .branch(let branch): changeLedger(in: &table) { $0.absorb(branch) }
+        // A write with a place is on the trail that follows.
+        case .write(let write) where write.place != nil: break
+        case .write(let write):
+            changeLedger(in: &table) { ledger in
+                for step in write.steps { ledger.keep(step) }
+                ledger.warn(write.warning)
+            }
+        case .trail(let trail): takeOver(trail, in: &table)
         }
     }
 

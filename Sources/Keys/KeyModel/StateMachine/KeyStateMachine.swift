@@ -2,8 +2,8 @@
 /// reads no clock and never traps on a command's contents, because every replica would die on the same entry again and
 /// again.
 ///
-/// Every command is checked in full before it writes, so a refusal leaves no trace but the clock and its idempotency
-/// record, or the request for approval that it names.
+/// Every command is checked in full before it writes, so a refusal leaves no trace but the clock, the mark of its
+/// term and its idempotency record, or the request for approval that it names.
 package enum KeyStateMachine {
     /// The newest behaviour that this program knows.
     package static let highestFeatureLevel = FeatureLevel.highest
@@ -31,9 +31,14 @@ package enum KeyStateMachine {
         let now = max(clock, command.header.proposedAt)
         if now != clock { table.setClock(now) }
         let gate = ApprovalGate(command: command, index: position.index, now: now, injectedVerifier: verifier)
+        var isCarriedOut = false
+        // The command may raise the feature level, or replace the trail.
+        defer { mark(command.header, at: position, isWrite: isCarriedOut && command.body.isWrite, in: &table) }
 
         guard let idempotency = command.header.idempotency else {
-            return outcome(of: command, gate, in: &table, enforcement, didUseApproval)
+            let outcome = outcome(of: command, gate, in: &table, enforcement, didUseApproval)
+            isCarriedOut = !outcome.isRejection
+            return outcome
         }
         if let record = table.idempotencyRecord(principal: command.header.principal, key: idempotency.key) {
             if !hasExpired(record, at: now) {
@@ -44,6 +49,7 @@ package enum KeyStateMachine {
             table.remove(record)
         }
         var outcome = outcome(of: command, gate, in: &table, enforcement, didUseApproval)
+        isCarriedOut = !outcome.isRejection
         if case .rejected(.coded(let refusal)) = outcome {
             // The proposer wraps anew, reads again or waits for approval, and repeats the request under the same key.
             let isRetried = refusal.code == .stale || refusal.code == .approvalRequired

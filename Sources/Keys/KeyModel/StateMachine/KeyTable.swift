@@ -4,7 +4,7 @@ import Sovereignty
 ///
 /// Nothing throws: a store that cannot read remembers its failure, and whoever drives it stops the group. Reads are
 /// `mutating` for that reason.
-package protocol KeyTable: AccessTable, ResourceRows {
+package protocol KeyTable: AccessTable, HistoryTable, ResourceRows {
     /// The latest time of a command, in milliseconds since 1970; zero at first.
     mutating func clock() -> Int64
     mutating func setClock(_ now: Int64)
@@ -105,6 +105,20 @@ package struct PlacementRecord: Hashable, Sendable {
 
     /// Nil while the placement is open.
     package var stage: Restoration.Stage? { restoration?.stage ?? (restoring.isEmpty ? nil : .loading) }
+
+    /// The stage as callers are told it.
+    package var stageName: String {
+        switch stage {
+        case nil: "open"
+        case .loading: "loading"
+        case .redoing: "redoing"
+        case .held: "held"
+        case .discarding: "discarding"
+        }
+    }
+
+    /// The source that is being restored, or for which the rows are given up; empty for none.
+    package var successor: String { restoring.isEmpty ? restoration?.successor ?? "" : restoring }
 
     /// Why the placement serves nobody at present, or nil.
     package var restoreRefusal: Refusal? {

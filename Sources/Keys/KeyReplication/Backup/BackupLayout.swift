@@ -3,12 +3,13 @@ import KeyModel
 /// Decides for every kind of row whether a backup has it, and where. The switch over `RowKey.Kind` has no default, so
 /// a new kind of row does not compile until it is placed here.
 struct BackupLayout {
-    /// In the order of a restore: what wraps comes before what is wrapped, and the approvers come last.
+    /// In the order of a restore: what wraps comes before what is wrapped, and the approvers follow the rows
+    /// that they guard. The trail comes last.
     private enum Section: CaseIterable {
-        case settings, tenants, keys, resources, limits, policies, approvers
+        case settings, tenants, keys, resources, limits, policies, approvers, ledger, trail
 
         /// Whether the section is so small that it continues the run of the section before.
-        var continuesRun: Bool { self == .policies || self == .approvers }
+        var continuesRun: Bool { self == .policies || self == .approvers || self == .trail }
     }
 
     private enum Content {
@@ -55,6 +56,9 @@ struct BackupLayout {
         case .limits: .items(image.limits.all.map { .limit($0) }, in: .limits)
         case .policies: .items(image.policies.policies.map { .policy($0) }, in: .policies)
         case .approvers: .items(image.approvers.isEmpty ? [] : [.approvers(image.approvers)], in: .approvers)
+        case .ledger: .items(image.history.ledger.backupItems, in: .ledger)
+        case .earlierMarks: .items(image.history.trail.marks.isEmpty ? [] : [.trail(image.history.trail)], in: .trail)
+        case .trailHead: .carried(by: .earlierMarks)
         // A restore derives these from the rows that it loads.
         case .keyNames, .limitCount, .resourceGeneration: .omitted
         // The group that a backup is restored into has its own.

@@ -11,6 +11,8 @@ package struct FederationImage: Hashable, Sendable {
     package var stores: [[UInt8]] = []
     /// A topology file that sets the federation up as it is.
     package var topology = ""
+    /// The directory's, which tells the writes that the image has. Empty below feature level `markedHistories`.
+    package var trail = Trail()
 
     package init(_ state: DirectoryState, topology: String) {
         lineage = state.cluster?.lineage ?? 0
@@ -18,6 +20,7 @@ package struct FederationImage: Hashable, Sendable {
         policies = state.policies
         stores = (state.cluster?.lostStores ?? []) + state.nodes.map(\.storeID).filter { !$0.isEmpty }
         self.topology = topology
+        trail = state.cluster?.trail ?? Trail()
     }
 }
 
@@ -28,6 +31,7 @@ extension FederationImage: StoredRow {
         policies = try proto.policies.map(Policy.init(_:))
         stores = proto.stores.map { [UInt8]($0) }
         topology = proto.topology
+        trail = try Trail(proto.trail)
     }
 
     package var proto: ProtoFederationImageRow {
@@ -37,6 +41,7 @@ extension FederationImage: StoredRow {
         row.policies = policies.map(\.proto)
         row.stores = stores.map { Data($0) }
         row.topology = topology
+        if trail != Trail() { row.trail = trail.proto }
         return row
     }
 }

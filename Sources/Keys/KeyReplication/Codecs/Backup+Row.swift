@@ -17,6 +17,7 @@ extension BackupCommand {
         case 10: self = .recordBackup(NewestBackup(row.backup), issuedAt: row.issuedAt, interval: row.interval)
         case 11:
             self = .reportShares(present: row.present.map { [UInt8]($0) }, missing: row.missing.map { [UInt8]($0) })
+        case 12: self = .history(try HistoryCommand(row.history))
         default: throw CodecError("a backup command is of a kind that is not known here")
         }
     }
@@ -64,6 +65,9 @@ extension BackupCommand {
             row.kind = 11
             row.present = present.map { Data($0) }
             row.missing = missing.map { Data($0) }
+        case .history(let command):
+            row.kind = 12
+            row.history = command.proto
         }
         return row
     }
@@ -87,6 +91,9 @@ extension BackupItem: StoredRow {
         case .approvers(let row): self = .approvers(ApproverSet(row))
         case .resourcePart(let row): self = .resourcePart(try ResourcePart(row))
         case .resource(let row): self = .resource(try Resource(row))
+        case .branch(let row): self = .branch(try Branch(row))
+        case .write(let row): self = .write(try LostWrite(row))
+        case .trail(let row): self = .trail(try Trail(row))
         }
     }
 
@@ -112,6 +119,9 @@ extension BackupItem: StoredRow {
         case .approvers(let approvers): row.approvers = approvers.proto
         case .resourcePart(let part): row.resourcePart = part.proto
         case .resource(let resource): row.resource = resource.proto
+        case .branch(let branch): row.branch = branch.proto
+        case .write(let write): row.write = write.proto
+        case .trail(let trail): row.trail = trail.proto
         }
         return row
     }

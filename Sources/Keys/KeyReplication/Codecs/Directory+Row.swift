@@ -101,6 +101,8 @@ extension ClusterRecord: StoredRow {
         recoveries = proto.recoveries
         lostStores = proto.lostStores.map { [UInt8]($0) }
         restoringPolicies = proto.restoringPolicies
+        earlierMarks = try Trail(proto.earlierMarks)
+        if proto.hasTrailHead { trailHead = try TrailHead(proto.trailHead) }
     }
 
     package var proto: ProtoClusterRow {
@@ -116,6 +118,8 @@ extension ClusterRecord: StoredRow {
         row.recoveries = recoveries
         row.lostStores = lostStores.map { Data($0) }
         row.restoringPolicies = restoringPolicies
+        if earlierMarks != Trail() { row.earlierMarks = earlierMarks.proto }
+        if let trailHead { row.trailHead = trailHead.proto }
         // The first level is not written: programs that know no other read these rows too.
         if featureLevel != FeatureLevel.first { row.featureLevel = featureLevel }
         return row

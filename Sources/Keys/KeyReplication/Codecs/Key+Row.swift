@@ -58,6 +58,7 @@ extension KeyVersion {
         if proto.hasExports { exports = ExportHistory(proto.exports) }
         isAutomatic = proto.automatic
         if proto.hasCreatedInVaultAt { createdInVaultAt = proto.createdInVaultAt }
+        if proto.madeAs != 0 { madeAs = KeyVersionNumber(proto.madeAs) }
         deliveries = try proto.deliveries.map(Delivery.init(_:))
         guard proto.hasReturned else { return }
         returned = VersionReturn(destroyedAt: proto.returned.destroyedAt, restoredAt: proto.returned.restoredAt)
@@ -78,6 +79,7 @@ extension KeyVersion {
         row.automatic = isAutomatic
         row.deliveries = deliveries.map(\.proto)
         if let createdInVaultAt { row.createdInVaultAt = createdInVaultAt }
+        row.madeAs = madeAs?.rawValue ?? 0
         if let returned {
             row.returned.destroyedAt = returned.destroyedAt
             row.returned.restoredAt = returned.restoredAt

@@ -41,6 +41,9 @@ extension Restoration {
         redoes = proto.redoes
         hasNewKeys = proto.newKeys
         formerApprovers = ApproverSet(proto.formerApprovers)
+        if proto.hasSurvivorEnd { survivorEnd = try TrailPlace(proto.survivorEnd) }
+        awaitsSources = proto.awaitsSources
+        successor = proto.successor
     }
 
     var proto: ProtoRestorationRow {
@@ -53,6 +56,9 @@ extension Restoration {
         row.redoes = redoes
         row.newKeys = hasNewKeys
         row.formerApprovers = formerApprovers.proto
+        if let survivorEnd { row.survivorEnd = survivorEnd.proto }
+        row.awaitsSources = awaitsSources
+        row.successor = successor
         return row
     }
 }

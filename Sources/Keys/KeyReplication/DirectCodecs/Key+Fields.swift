@@ -10,8 +10,8 @@ extension Key {
 
     package var directBytes: [UInt8]? {
         // The compiler would interpret a key path for each version here.
-        let hasDeliveries = versions.contains { !$0.deliveries.isEmpty }
-        guard object == nil, publications.isEmpty, origin == nil, !hasDeliveries else { return nil }
+        let hasRareFields = versions.contains { !$0.deliveries.isEmpty || $0.madeAs != nil }
+        guard object == nil, publications.isEmpty, origin == nil, !hasRareFields else { return nil }
         return caching.isUnused ? FieldWriter.bytes { $0.write(self) } : nil
     }
 }

@@ -245,6 +245,26 @@ package nonisolated struct ProtoRestorationRow: @unchecked Sendable {
     set {_uniqueStorage()._redoes = newValue}
   }
 
+  /// From feature level 6 on.
+  package var survivorEnd: ProtoTrailPlaceRow {
+    get {_storage._survivorEnd ?? ProtoTrailPlaceRow()}
+    set {_uniqueStorage()._survivorEnd = newValue}
+  }
+  /// Returns true if `survivorEnd` has been explicitly set.
+  package var hasSurvivorEnd: Bool {_storage._survivorEnd != nil}
+  /// Clears the value of `survivorEnd`. Subsequent reads from it will return its default value.
+  package mutating func clearSurvivorEnd() {_uniqueStorage()._survivorEnd = nil}
+
+  package var awaitsSources: Bool {
+    get {_storage._awaitsSources}
+    set {_uniqueStorage()._awaitsSources = newValue}
+  }
+
+  package var successor: String {
+    get {_storage._successor}
+    set {_uniqueStorage()._successor = newValue}
+  }
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -611,6 +631,12 @@ package nonisolated struct ProtoKeyVersionRow: @unchecked Sendable {
   package var deliveries: [ProtoDeliveryRow] {
     get {_storage._deliveries}
     set {_uniqueStorage()._deliveries = newValue}
+  }
+
+  /// from feature level 6 on
+  package var madeAs: UInt32 {
+    get {_storage._madeAs}
+    set {_uniqueStorage()._madeAs = newValue}
   }
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
@@ -2715,6 +2741,31 @@ package nonisolated struct ProtoBackupItemRow: Sendable {
     set {item = .resource(newValue)}
   }
 
+  /// From feature level 6 on.
+  package var branch: ProtoBranchRow {
+    get {
+      if case .branch(let v)? = item {return v}
+      return ProtoBranchRow()
+    }
+    set {item = .branch(newValue)}
+  }
+
+  package var write: ProtoLostWriteRow {
+    get {
+      if case .write(let v)? = item {return v}
+      return ProtoLostWriteRow()
+    }
+    set {item = .write(newValue)}
+  }
+
+  package var trail: ProtoTrailRow {
+    get {
+      if case .trail(let v)? = item {return v}
+      return ProtoTrailRow()
+    }
+    set {item = .trail(newValue)}
+  }
+
   /// of a grant
   package var keyID: Data = Data()
 
@@ -2735,6 +2786,10 @@ package nonisolated struct ProtoBackupItemRow: Sendable {
     /// From feature level 5 on.
     case resourcePart(ProtoResourcePartRow)
     case resource(ProtoResourceRow)
+    /// From feature level 6 on.
+    case branch(ProtoBranchRow)
+    case write(ProtoLostWriteRow)
+    case trail(ProtoTrailRow)
 
   }
 
@@ -2833,6 +2888,16 @@ package nonisolated struct ProtoBackupCommandRow: @unchecked Sendable {
     get {_storage._missing}
     set {_uniqueStorage()._missing = newValue}
   }
+
+  /// from feature level 6 on
+  package var history: ProtoHistoryCommandRow {
+    get {_storage._history ?? ProtoHistoryCommandRow()}
+    set {_uniqueStorage()._history = newValue}
+  }
+  /// Returns true if `history` has been explicitly set.
+  package var hasHistory: Bool {_storage._history != nil}
+  /// Clears the value of `history`. Subsequent reads from it will return its default value.
+  package mutating func clearHistory() {_uniqueStorage()._history = nil}
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -3070,9 +3135,21 @@ package nonisolated struct ProtoFederationImageRow: Sendable {
 
   package var topology: String = String()
 
+  /// from feature level 6 on
+  package var trail: ProtoTrailRow {
+    get {_trail ?? ProtoTrailRow()}
+    set {_trail = newValue}
+  }
+  /// Returns true if `trail` has been explicitly set.
+  package var hasTrail: Bool {self._trail != nil}
+  /// Clears the value of `trail`. Subsequent reads from it will return its default value.
+  package mutating func clearTrail() {self._trail = nil}
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
+
+  fileprivate var _trail: ProtoTrailRow? = nil
 }
 
 package nonisolated struct ProtoEndpointsRow: Sendable {
@@ -3202,52 +3279,104 @@ package nonisolated struct ProtoRevocationRow: Sendable {
   package init() {}
 }
 
-package nonisolated struct ProtoClusterRow: Sendable {
+package nonisolated struct ProtoClusterRow: @unchecked Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  package var cluster: Data = Data()
+  package var cluster: Data {
+    get {_storage._cluster}
+    set {_uniqueStorage()._cluster = newValue}
+  }
 
-  package var operators: [String] = []
+  package var operators: [String] {
+    get {_storage._operators}
+    set {_uniqueStorage()._operators = newValue}
+  }
 
-  package var nextGroup: UInt64 = 0
+  package var nextGroup: UInt64 {
+    get {_storage._nextGroup}
+    set {_uniqueStorage()._nextGroup = newValue}
+  }
 
-  package var clock: Int64 = 0
+  package var clock: Int64 {
+    get {_storage._clock}
+    set {_uniqueStorage()._clock = newValue}
+  }
 
   /// absent for level 1
-  package var featureLevel: UInt32 = 0
+  package var featureLevel: UInt32 {
+    get {_storage._featureLevel}
+    set {_uniqueStorage()._featureLevel = newValue}
+  }
 
   /// from feature level 3 on
-  package var voters: [UInt32] = []
+  package var voters: [UInt32] {
+    get {_storage._voters}
+    set {_uniqueStorage()._voters = newValue}
+  }
 
   /// from feature level 3 on
-  package var revocations: [ProtoRevocationRow] = []
+  package var revocations: [ProtoRevocationRow] {
+    get {_storage._revocations}
+    set {_uniqueStorage()._revocations = newValue}
+  }
 
   /// From feature level 5 on.
-  package var lineage: UInt64 = 0
+  package var lineage: UInt64 {
+    get {_storage._lineage}
+    set {_uniqueStorage()._lineage = newValue}
+  }
 
-  package var lostStores: [Data] = []
+  package var lostStores: [Data] {
+    get {_storage._lostStores}
+    set {_uniqueStorage()._lostStores = newValue}
+  }
 
-  package var restoringPolicies: String = String()
+  package var restoringPolicies: String {
+    get {_storage._restoringPolicies}
+    set {_uniqueStorage()._restoringPolicies = newValue}
+  }
 
   /// absent while it equals lineage
   package var firstLineage: UInt64 {
-    get {_firstLineage ?? 0}
-    set {_firstLineage = newValue}
+    get {_storage._firstLineage ?? 0}
+    set {_uniqueStorage()._firstLineage = newValue}
   }
   /// Returns true if `firstLineage` has been explicitly set.
-  package var hasFirstLineage: Bool {self._firstLineage != nil}
+  package var hasFirstLineage: Bool {_storage._firstLineage != nil}
   /// Clears the value of `firstLineage`. Subsequent reads from it will return its default value.
-  package mutating func clearFirstLineage() {self._firstLineage = nil}
+  package mutating func clearFirstLineage() {_uniqueStorage()._firstLineage = nil}
 
-  package var recoveries: [UInt64] = []
+  package var recoveries: [UInt64] {
+    get {_storage._recoveries}
+    set {_uniqueStorage()._recoveries = newValue}
+  }
+
+  /// From feature level 6 on.
+  package var earlierMarks: ProtoTrailRow {
+    get {_storage._earlierMarks ?? ProtoTrailRow()}
+    set {_uniqueStorage()._earlierMarks = newValue}
+  }
+  /// Returns true if `earlierMarks` has been explicitly set.
+  package var hasEarlierMarks: Bool {_storage._earlierMarks != nil}
+  /// Clears the value of `earlierMarks`. Subsequent reads from it will return its default value.
+  package mutating func clearEarlierMarks() {_uniqueStorage()._earlierMarks = nil}
+
+  package var trailHead: ProtoMarkRow {
+    get {_storage._trailHead ?? ProtoMarkRow()}
+    set {_uniqueStorage()._trailHead = newValue}
+  }
+  /// Returns true if `trailHead` has been explicitly set.
+  package var hasTrailHead: Bool {_storage._trailHead != nil}
+  /// Clears the value of `trailHead`. Subsequent reads from it will return its default value.
+  package mutating func clearTrailHead() {_uniqueStorage()._trailHead = nil}
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
 
-  fileprivate var _firstLineage: UInt64? = nil
+  fileprivate var _storage = _StorageClass.defaultInstance
 }
 
 package nonisolated struct ProtoDirectoryCommandRow: @unchecked Sendable {
@@ -4150,7 +4279,7 @@ nonisolated extension ProtoOriginRow: SwiftProtobuf.Message, SwiftProtobuf._Mess
 
 nonisolated extension ProtoRestorationRow: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".RestorationRow"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}stage\0\u{1}origin\0\u{1}attempt\0\u{1}entries\0\u{1}holds\0\u{3}new_keys\0\u{3}former_approvers\0\u{1}redoes\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}stage\0\u{1}origin\0\u{1}attempt\0\u{1}entries\0\u{1}holds\0\u{3}new_keys\0\u{3}former_approvers\0\u{1}redoes\0\u{3}survivor_end\0\u{3}awaits_sources\0\u{1}successor\0")
 
   fileprivate class _StorageClass {
     var _stage: UInt32 = 0
@@ -4161,6 +4290,9 @@ nonisolated extension ProtoRestorationRow: SwiftProtobuf.Message, SwiftProtobuf.
     var _newKeys: Bool = false
     var _formerApprovers: ProtoApproverSetRow? = nil
     var _redoes: Bool = false
+    var _survivorEnd: ProtoTrailPlaceRow? = nil
+    var _awaitsSources: Bool = false
+    var _successor: String = String()
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -4179,6 +4311,9 @@ nonisolated extension ProtoRestorationRow: SwiftProtobuf.Message, SwiftProtobuf.
       _newKeys = source._newKeys
       _formerApprovers = source._formerApprovers
       _redoes = source._redoes
+      _survivorEnd = source._survivorEnd
+      _awaitsSources = source._awaitsSources
+      _successor = source._successor
     }
   }
 
@@ -4205,6 +4340,9 @@ nonisolated extension ProtoRestorationRow: SwiftProtobuf.Message, SwiftProtobuf.
         case 6: try { try decoder.decodeSingularBoolField(value: &_storage._newKeys) }()
         case 7: try { try decoder.decodeSingularMessageField(value: &_storage._formerApprovers) }()
         case 8: try { try decoder.decodeSingularBoolField(value: &_storage._redoes) }()
+        case 9: try { try decoder.decodeSingularMessageField(value: &_storage._survivorEnd) }()
+        case 10: try { try decoder.decodeSingularBoolField(value: &_storage._awaitsSources) }()
+        case 11: try { try decoder.decodeSingularStringField(value: &_storage._successor) }()
         default: break
         }
       }
@@ -4241,6 +4379,15 @@ nonisolated extension ProtoRestorationRow: SwiftProtobuf.Message, SwiftProtobuf.
       if _storage._redoes != false {
         try visitor.visitSingularBoolField(value: _storage._redoes, fieldNumber: 8)
       }
+      try { if let v = _storage._survivorEnd {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 9)
+      } }()
+      if _storage._awaitsSources != false {
+        try visitor.visitSingularBoolField(value: _storage._awaitsSources, fieldNumber: 10)
+      }
+      if !_storage._successor.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._successor, fieldNumber: 11)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -4258,6 +4405,9 @@ nonisolated extension ProtoRestorationRow: SwiftProtobuf.Message, SwiftProtobuf.
         if _storage._newKeys != rhs_storage._newKeys {return false}
         if _storage._formerApprovers != rhs_storage._formerApprovers {return false}
         if _storage._redoes != rhs_storage._redoes {return false}
+        if _storage._survivorEnd != rhs_storage._survivorEnd {return false}
+        if _storage._awaitsSources != rhs_storage._awaitsSources {return false}
+        if _storage._successor != rhs_storage._successor {return false}
         return true
       }
       if !storagesAreEqual {return false}
@@ -4732,7 +4882,7 @@ nonisolated extension ProtoKeyStateRow: SwiftProtobuf.Message, SwiftProtobuf._Me
 
 nonisolated extension ProtoKeyVersionRow: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".KeyVersionRow"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}number\0\u{1}state\0\u{1}wrapped\0\u{3}created_at\0\u{3}activated_at\0\u{3}deactivated_at\0\u{3}compromised_at\0\u{1}expiry\0\u{1}destruction\0\u{1}returned\0\u{1}exports\0\u{1}automatic\0\u{3}created_in_vault_at\0\u{1}deliveries\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}number\0\u{1}state\0\u{1}wrapped\0\u{3}created_at\0\u{3}activated_at\0\u{3}deactivated_at\0\u{3}compromised_at\0\u{1}expiry\0\u{1}destruction\0\u{1}returned\0\u{1}exports\0\u{1}automatic\0\u{3}created_in_vault_at\0\u{1}deliveries\0\u{3}made_as\0")
 
   fileprivate class _StorageClass {
     var _number: UInt32 = 0
@@ -4749,6 +4899,7 @@ nonisolated extension ProtoKeyVersionRow: SwiftProtobuf.Message, SwiftProtobuf._
     var _automatic: Bool = false
     var _createdInVaultAt: Int64? = nil
     var _deliveries: [ProtoDeliveryRow] = []
+    var _madeAs: UInt32 = 0
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -4773,6 +4924,7 @@ nonisolated extension ProtoKeyVersionRow: SwiftProtobuf.Message, SwiftProtobuf._
       _automatic = source._automatic
       _createdInVaultAt = source._createdInVaultAt
       _deliveries = source._deliveries
+      _madeAs = source._madeAs
     }
   }
 
@@ -4805,6 +4957,7 @@ nonisolated extension ProtoKeyVersionRow: SwiftProtobuf.Message, SwiftProtobuf._
         case 12: try { try decoder.decodeSingularBoolField(value: &_storage._automatic) }()
         case 13: try { try decoder.decodeSingularInt64Field(value: &_storage._createdInVaultAt) }()
         case 14: try { try decoder.decodeRepeatedMessageField(value: &_storage._deliveries) }()
+        case 15: try { try decoder.decodeSingularUInt32Field(value: &_storage._madeAs) }()
         default: break
         }
       }
@@ -4859,6 +5012,9 @@ nonisolated extension ProtoKeyVersionRow: SwiftProtobuf.Message, SwiftProtobuf._
       if !_storage._deliveries.isEmpty {
         try visitor.visitRepeatedMessageField(value: _storage._deliveries, fieldNumber: 14)
       }
+      if _storage._madeAs != 0 {
+        try visitor.visitSingularUInt32Field(value: _storage._madeAs, fieldNumber: 15)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -4882,6 +5038,7 @@ nonisolated extension ProtoKeyVersionRow: SwiftProtobuf.Message, SwiftProtobuf._
         if _storage._automatic != rhs_storage._automatic {return false}
         if _storage._createdInVaultAt != rhs_storage._createdInVaultAt {return false}
         if _storage._deliveries != rhs_storage._deliveries {return false}
+        if _storage._madeAs != rhs_storage._madeAs {return false}
         return true
       }
       if !storagesAreEqual {return false}
@@ -8223,7 +8380,7 @@ nonisolated extension ProtoMaintenanceCommandRow: SwiftProtobuf.Message, SwiftPr
 
 nonisolated extension ProtoBackupItemRow: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".BackupItemRow"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}lifecycle\0\u{3}former_holder\0\u{1}settings\0\u{1}escrow\0\u{1}tenant\0\u{1}key\0\u{1}usage\0\u{1}grant\0\u{1}limit\0\u{1}policy\0\u{1}approvers\0\u{3}key_id\0\u{3}resource_part\0\u{1}resource\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}lifecycle\0\u{3}former_holder\0\u{1}settings\0\u{1}escrow\0\u{1}tenant\0\u{1}key\0\u{1}usage\0\u{1}grant\0\u{1}limit\0\u{1}policy\0\u{1}approvers\0\u{3}key_id\0\u{3}resource_part\0\u{1}resource\0\u{1}branch\0\u{1}write\0\u{1}trail\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -8401,6 +8558,45 @@ nonisolated extension ProtoBackupItemRow: SwiftProtobuf.Message, SwiftProtobuf._
           self.item = .resource(v)
         }
       }()
+      case 15: try {
+        var v: ProtoBranchRow?
+        var hadOneofValue = false
+        if let current = self.item {
+          hadOneofValue = true
+          if case .branch(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.item = .branch(v)
+        }
+      }()
+      case 16: try {
+        var v: ProtoLostWriteRow?
+        var hadOneofValue = false
+        if let current = self.item {
+          hadOneofValue = true
+          if case .write(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.item = .write(v)
+        }
+      }()
+      case 17: try {
+        var v: ProtoTrailRow?
+        var hadOneofValue = false
+        if let current = self.item {
+          hadOneofValue = true
+          if case .trail(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.item = .trail(v)
+        }
+      }()
       default: break
       }
     }
@@ -8470,6 +8666,18 @@ nonisolated extension ProtoBackupItemRow: SwiftProtobuf.Message, SwiftProtobuf._
       guard case .resource(let v)? = self.item else { preconditionFailure() }
       try visitor.visitSingularMessageField(value: v, fieldNumber: 14)
     }()
+    case .branch?: try {
+      guard case .branch(let v)? = self.item else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 15)
+    }()
+    case .write?: try {
+      guard case .write(let v)? = self.item else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 16)
+    }()
+    case .trail?: try {
+      guard case .trail(let v)? = self.item else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 17)
+    }()
     default: break
     }
     try unknownFields.traverse(visitor: &visitor)
@@ -8485,7 +8693,7 @@ nonisolated extension ProtoBackupItemRow: SwiftProtobuf.Message, SwiftProtobuf._
 
 nonisolated extension ProtoBackupCommandRow: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".BackupCommandRow"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}kind\0\u{1}name\0\u{1}words\0\u{1}custodians\0\u{1}threshold\0\u{1}epochs\0\u{1}locations\0\u{1}interval\0\u{3}check_value\0\u{1}items\0\u{3}issued_at\0\u{1}step\0\u{1}backup\0\u{1}present\0\u{1}missing\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}kind\0\u{1}name\0\u{1}words\0\u{1}custodians\0\u{1}threshold\0\u{1}epochs\0\u{1}locations\0\u{1}interval\0\u{3}check_value\0\u{1}items\0\u{3}issued_at\0\u{1}step\0\u{1}backup\0\u{1}present\0\u{1}missing\0\u{1}history\0")
 
   fileprivate class _StorageClass {
     var _kind: UInt32 = 0
@@ -8503,6 +8711,7 @@ nonisolated extension ProtoBackupCommandRow: SwiftProtobuf.Message, SwiftProtobu
     var _backup: ProtoNewestBackupRow? = nil
     var _present: [Data] = []
     var _missing: [Data] = []
+    var _history: ProtoHistoryCommandRow? = nil
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -8528,6 +8737,7 @@ nonisolated extension ProtoBackupCommandRow: SwiftProtobuf.Message, SwiftProtobu
       _backup = source._backup
       _present = source._present
       _missing = source._missing
+      _history = source._history
     }
   }
 
@@ -8561,6 +8771,7 @@ nonisolated extension ProtoBackupCommandRow: SwiftProtobuf.Message, SwiftProtobu
         case 13: try { try decoder.decodeSingularMessageField(value: &_storage._backup) }()
         case 14: try { try decoder.decodeRepeatedBytesField(value: &_storage._present) }()
         case 15: try { try decoder.decodeRepeatedBytesField(value: &_storage._missing) }()
+        case 16: try { try decoder.decodeSingularMessageField(value: &_storage._history) }()
         default: break
         }
       }
@@ -8618,6 +8829,9 @@ nonisolated extension ProtoBackupCommandRow: SwiftProtobuf.Message, SwiftProtobu
       if !_storage._missing.isEmpty {
         try visitor.visitRepeatedBytesField(value: _storage._missing, fieldNumber: 15)
       }
+      try { if let v = _storage._history {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 16)
+      } }()
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -8642,6 +8856,7 @@ nonisolated extension ProtoBackupCommandRow: SwiftProtobuf.Message, SwiftProtobu
         if _storage._backup != rhs_storage._backup {return false}
         if _storage._present != rhs_storage._present {return false}
         if _storage._missing != rhs_storage._missing {return false}
+        if _storage._history != rhs_storage._history {return false}
         return true
       }
       if !storagesAreEqual {return false}
@@ -8982,7 +9197,7 @@ nonisolated extension ProtoRestoreStepRow: SwiftProtobuf.Message, SwiftProtobuf.
 
 nonisolated extension ProtoFederationImageRow: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".FederationImageRow"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}lineage\0\u{1}revocations\0\u{1}policies\0\u{1}stores\0\u{1}topology\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}lineage\0\u{1}revocations\0\u{1}policies\0\u{1}stores\0\u{1}topology\0\u{1}trail\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -8995,12 +9210,17 @@ nonisolated extension ProtoFederationImageRow: SwiftProtobuf.Message, SwiftProto
       case 3: try { try decoder.decodeRepeatedMessageField(value: &self.policies) }()
       case 4: try { try decoder.decodeRepeatedBytesField(value: &self.stores) }()
       case 5: try { try decoder.decodeSingularStringField(value: &self.topology) }()
+      case 6: try { try decoder.decodeSingularMessageField(value: &self._trail) }()
       default: break
       }
     }
   }
 
   package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
     if self.lineage != 0 {
       try visitor.visitSingularUInt64Field(value: self.lineage, fieldNumber: 1)
     }
@@ -9016,6 +9236,9 @@ nonisolated extension ProtoFederationImageRow: SwiftProtobuf.Message, SwiftProto
     if !self.topology.isEmpty {
       try visitor.visitSingularStringField(value: self.topology, fieldNumber: 5)
     }
+    try { if let v = self._trail {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 6)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -9025,6 +9248,7 @@ nonisolated extension ProtoFederationImageRow: SwiftProtobuf.Message, SwiftProto
     if lhs.policies != rhs.policies {return false}
     if lhs.stores != rhs.stores {return false}
     if lhs.topology != rhs.topology {return false}
+    if lhs._trail != rhs._trail {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -9301,88 +9525,160 @@ nonisolated extension ProtoRevocationRow: SwiftProtobuf.Message, SwiftProtobuf._
 
 nonisolated extension ProtoClusterRow: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".ClusterRow"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}cluster\0\u{1}operators\0\u{3}next_group\0\u{1}clock\0\u{3}feature_level\0\u{1}voters\0\u{2}\"revocations\0\u{1}lineage\0\u{3}lost_stores\0\u{3}restoring_policies\0\u{3}first_lineage\0\u{1}recoveries\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}cluster\0\u{1}operators\0\u{3}next_group\0\u{1}clock\0\u{3}feature_level\0\u{1}voters\0\u{2}\"revocations\0\u{1}lineage\0\u{3}lost_stores\0\u{3}restoring_policies\0\u{3}first_lineage\0\u{1}recoveries\0\u{4}\u{5}earlier_marks\0\u{3}trail_head\0")
+
+  fileprivate class _StorageClass {
+    var _cluster: Data = Data()
+    var _operators: [String] = []
+    var _nextGroup: UInt64 = 0
+    var _clock: Int64 = 0
+    var _featureLevel: UInt32 = 0
+    var _voters: [UInt32] = []
+    var _revocations: [ProtoRevocationRow] = []
+    var _lineage: UInt64 = 0
+    var _lostStores: [Data] = []
+    var _restoringPolicies: String = String()
+    var _firstLineage: UInt64? = nil
+    var _recoveries: [UInt64] = []
+    var _earlierMarks: ProtoTrailRow? = nil
+    var _trailHead: ProtoMarkRow? = nil
+
+      // This property is used as the initial default value for new instances of the type.
+      // The type itself is protecting the reference to its storage via CoW semantics.
+      // This will force a copy to be made of this reference when the first mutation occurs;
+      // hence, it is safe to mark this as `nonisolated(unsafe)`.
+      static nonisolated(unsafe) let defaultInstance = _StorageClass()
+
+    private init() {}
+
+    init(copying source: _StorageClass) {
+      _cluster = source._cluster
+      _operators = source._operators
+      _nextGroup = source._nextGroup
+      _clock = source._clock
+      _featureLevel = source._featureLevel
+      _voters = source._voters
+      _revocations = source._revocations
+      _lineage = source._lineage
+      _lostStores = source._lostStores
+      _restoringPolicies = source._restoringPolicies
+      _firstLineage = source._firstLineage
+      _recoveries = source._recoveries
+      _earlierMarks = source._earlierMarks
+      _trailHead = source._trailHead
+    }
+  }
+
+  fileprivate mutating func _uniqueStorage() -> _StorageClass {
+    if !isKnownUniquelyReferenced(&_storage) {
+      _storage = _StorageClass(copying: _storage)
+    }
+    return _storage
+  }
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    while let fieldNumber = try decoder.nextFieldNumber() {
-      // The use of inline closures is to circumvent an issue where the compiler
-      // allocates stack space for every case branch when no optimizations are
-      // enabled. https://github.com/apple/swift-protobuf/issues/1034
-      switch fieldNumber {
-      case 1: try { try decoder.decodeSingularBytesField(value: &self.cluster) }()
-      case 2: try { try decoder.decodeRepeatedStringField(value: &self.operators) }()
-      case 3: try { try decoder.decodeSingularUInt64Field(value: &self.nextGroup) }()
-      case 4: try { try decoder.decodeSingularInt64Field(value: &self.clock) }()
-      case 5: try { try decoder.decodeSingularUInt32Field(value: &self.featureLevel) }()
-      case 6: try { try decoder.decodeRepeatedUInt32Field(value: &self.voters) }()
-      case 40: try { try decoder.decodeRepeatedMessageField(value: &self.revocations) }()
-      case 41: try { try decoder.decodeSingularUInt64Field(value: &self.lineage) }()
-      case 42: try { try decoder.decodeRepeatedBytesField(value: &self.lostStores) }()
-      case 43: try { try decoder.decodeSingularStringField(value: &self.restoringPolicies) }()
-      case 44: try { try decoder.decodeSingularUInt64Field(value: &self._firstLineage) }()
-      case 45: try { try decoder.decodeRepeatedUInt64Field(value: &self.recoveries) }()
-      default: break
+    _ = _uniqueStorage()
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      while let fieldNumber = try decoder.nextFieldNumber() {
+        // The use of inline closures is to circumvent an issue where the compiler
+        // allocates stack space for every case branch when no optimizations are
+        // enabled. https://github.com/apple/swift-protobuf/issues/1034
+        switch fieldNumber {
+        case 1: try { try decoder.decodeSingularBytesField(value: &_storage._cluster) }()
+        case 2: try { try decoder.decodeRepeatedStringField(value: &_storage._operators) }()
+        case 3: try { try decoder.decodeSingularUInt64Field(value: &_storage._nextGroup) }()
+        case 4: try { try decoder.decodeSingularInt64Field(value: &_storage._clock) }()
+        case 5: try { try decoder.decodeSingularUInt32Field(value: &_storage._featureLevel) }()
+        case 6: try { try decoder.decodeRepeatedUInt32Field(value: &_storage._voters) }()
+        case 40: try { try decoder.decodeRepeatedMessageField(value: &_storage._revocations) }()
+        case 41: try { try decoder.decodeSingularUInt64Field(value: &_storage._lineage) }()
+        case 42: try { try decoder.decodeRepeatedBytesField(value: &_storage._lostStores) }()
+        case 43: try { try decoder.decodeSingularStringField(value: &_storage._restoringPolicies) }()
+        case 44: try { try decoder.decodeSingularUInt64Field(value: &_storage._firstLineage) }()
+        case 45: try { try decoder.decodeRepeatedUInt64Field(value: &_storage._recoveries) }()
+        case 50: try { try decoder.decodeSingularMessageField(value: &_storage._earlierMarks) }()
+        case 51: try { try decoder.decodeSingularMessageField(value: &_storage._trailHead) }()
+        default: break
+        }
       }
     }
   }
 
   package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    // The use of inline closures is to circumvent an issue where the compiler
-    // allocates stack space for every if/case branch local when no optimizations
-    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
-    // https://github.com/apple/swift-protobuf/issues/1182
-    if !self.cluster.isEmpty {
-      try visitor.visitSingularBytesField(value: self.cluster, fieldNumber: 1)
-    }
-    if !self.operators.isEmpty {
-      try visitor.visitRepeatedStringField(value: self.operators, fieldNumber: 2)
-    }
-    if self.nextGroup != 0 {
-      try visitor.visitSingularUInt64Field(value: self.nextGroup, fieldNumber: 3)
-    }
-    if self.clock != 0 {
-      try visitor.visitSingularInt64Field(value: self.clock, fieldNumber: 4)
-    }
-    if self.featureLevel != 0 {
-      try visitor.visitSingularUInt32Field(value: self.featureLevel, fieldNumber: 5)
-    }
-    if !self.voters.isEmpty {
-      try visitor.visitPackedUInt32Field(value: self.voters, fieldNumber: 6)
-    }
-    if !self.revocations.isEmpty {
-      try visitor.visitRepeatedMessageField(value: self.revocations, fieldNumber: 40)
-    }
-    if self.lineage != 0 {
-      try visitor.visitSingularUInt64Field(value: self.lineage, fieldNumber: 41)
-    }
-    if !self.lostStores.isEmpty {
-      try visitor.visitRepeatedBytesField(value: self.lostStores, fieldNumber: 42)
-    }
-    if !self.restoringPolicies.isEmpty {
-      try visitor.visitSingularStringField(value: self.restoringPolicies, fieldNumber: 43)
-    }
-    try { if let v = self._firstLineage {
-      try visitor.visitSingularUInt64Field(value: v, fieldNumber: 44)
-    } }()
-    if !self.recoveries.isEmpty {
-      try visitor.visitPackedUInt64Field(value: self.recoveries, fieldNumber: 45)
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every if/case branch local when no optimizations
+      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+      // https://github.com/apple/swift-protobuf/issues/1182
+      if !_storage._cluster.isEmpty {
+        try visitor.visitSingularBytesField(value: _storage._cluster, fieldNumber: 1)
+      }
+      if !_storage._operators.isEmpty {
+        try visitor.visitRepeatedStringField(value: _storage._operators, fieldNumber: 2)
+      }
+      if _storage._nextGroup != 0 {
+        try visitor.visitSingularUInt64Field(value: _storage._nextGroup, fieldNumber: 3)
+      }
+      if _storage._clock != 0 {
+        try visitor.visitSingularInt64Field(value: _storage._clock, fieldNumber: 4)
+      }
+      if _storage._featureLevel != 0 {
+        try visitor.visitSingularUInt32Field(value: _storage._featureLevel, fieldNumber: 5)
+      }
+      if !_storage._voters.isEmpty {
+        try visitor.visitPackedUInt32Field(value: _storage._voters, fieldNumber: 6)
+      }
+      if !_storage._revocations.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._revocations, fieldNumber: 40)
+      }
+      if _storage._lineage != 0 {
+        try visitor.visitSingularUInt64Field(value: _storage._lineage, fieldNumber: 41)
+      }
+      if !_storage._lostStores.isEmpty {
+        try visitor.visitRepeatedBytesField(value: _storage._lostStores, fieldNumber: 42)
+      }
+      if !_storage._restoringPolicies.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._restoringPolicies, fieldNumber: 43)
+      }
+      try { if let v = _storage._firstLineage {
+        try visitor.visitSingularUInt64Field(value: v, fieldNumber: 44)
+      } }()
+      if !_storage._recoveries.isEmpty {
+        try visitor.visitPackedUInt64Field(value: _storage._recoveries, fieldNumber: 45)
+      }
+      try { if let v = _storage._earlierMarks {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 50)
+      } }()
+      try { if let v = _storage._trailHead {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 51)
+      } }()
     }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   package static func ==(lhs: ProtoClusterRow, rhs: ProtoClusterRow) -> Bool {
-    if lhs.cluster != rhs.cluster {return false}
-    if lhs.operators != rhs.operators {return false}
-    if lhs.nextGroup != rhs.nextGroup {return false}
-    if lhs.clock != rhs.clock {return false}
-    if lhs.featureLevel != rhs.featureLevel {return false}
-    if lhs.voters != rhs.voters {return false}
-    if lhs.revocations != rhs.revocations {return false}
-    if lhs.lineage != rhs.lineage {return false}
-    if lhs.lostStores != rhs.lostStores {return false}
-    if lhs.restoringPolicies != rhs.restoringPolicies {return false}
-    if lhs._firstLineage != rhs._firstLineage {return false}
-    if lhs.recoveries != rhs.recoveries {return false}
+    if lhs._storage !== rhs._storage {
+      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
+        let _storage = _args.0
+        let rhs_storage = _args.1
+        if _storage._cluster != rhs_storage._cluster {return false}
+        if _storage._operators != rhs_storage._operators {return false}
+        if _storage._nextGroup != rhs_storage._nextGroup {return false}
+        if _storage._clock != rhs_storage._clock {return false}
+        if _storage._featureLevel != rhs_storage._featureLevel {return false}
+        if _storage._voters != rhs_storage._voters {return false}
+        if _storage._revocations != rhs_storage._revocations {return false}
+        if _storage._lineage != rhs_storage._lineage {return false}
+        if _storage._lostStores != rhs_storage._lostStores {return false}
+        if _storage._restoringPolicies != rhs_storage._restoringPolicies {return false}
+        if _storage._firstLineage != rhs_storage._firstLineage {return false}
+        if _storage._recoveries != rhs_storage._recoveries {return false}
+        if _storage._earlierMarks != rhs_storage._earlierMarks {return false}
+        if _storage._trailHead != rhs_storage._trailHead {return false}
+        return true
+      }
+      if !storagesAreEqual {return false}
+    }
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -19,10 +19,8 @@ package enum RestoreStartStep: Hashable, Sendable {
     ) throws(KMSError) -> RestoreStartStep {
         let name = record.placement.name
         guard let stage = record.stage else {
-            let isEmpty =
-                view.keyCount == 0 && !view.hasResources() && view.openEpochs.allSatisfy { $0.tenantKeys == 0 }
             guard !record.isClosed else { throw KMSError(Refusal(.placementBeingRemoved, .placement(name))) }
-            guard isEmpty else {
+            guard view.isVacant else {
                 throw KMSError(
                     reason: .placementNotEmpty,
                     "placement \(name) is not empty and is already open")
@@ -67,4 +65,9 @@ package enum RestoreStartStep: Hashable, Sendable {
             reason: .restoreOptionsDropped(redo: dropsRedo, hold: dropsHold),
             "the interrupted restore was begun with options that this call omits")
     }
+}
+
+extension KeyView {
+    /// Whether a backup can be restored without replacing anything.
+    package var isVacant: Bool { keyCount == 0 && !hasResources() && openEpochs.allSatisfy { $0.tenantKeys == 0 } }
 }

@@ -51,7 +51,8 @@ package struct HeldVersionCollector {
         case .tenant(let part): tenants[part.name, default: Tenant(name: part.name, keys: [])].keys += part.keys
         case .key(let part): versions += HeldVersion.all(of: part, under: tenants[part.tenant], digest: digest)
         case .resource(let resource): versions += HeldVersion.all(of: resource)
-        case .lifecycle, .formerHolder, .settings, .escrow, .usage, .grant, .limit, .policy, .approvers, .resourcePart:
+        case .lifecycle, .formerHolder, .settings, .escrow, .usage, .grant, .limit, .policy, .approvers, .resourcePart,
+            .branch, .write, .trail:
             break
         }
     }

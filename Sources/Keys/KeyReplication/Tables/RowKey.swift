@@ -1,3 +1,4 @@
+import Bytes
 import KeyModel
 
 /// Where rows stand. The first byte is the kind; what follows is a number or a digest, never a name: RocksDB copies
@@ -6,6 +7,7 @@ package enum RowKey {
     /// The first byte of a row's key.
     package enum Kind: UInt8, CaseIterable {
         case clock = 0x01, featureLevel, placement, epochStatus, lifecycle, backupSettings
+        case trailHead = 0x08, earlierMarks, ledger
         case holder = 0x10, epoch, tenants, key, keyNames, policies, idempotency, usage, escrow, auditAnchor
         case approvers = 0x20, approvalRequest, grants, limits, limitCount
         case resource = 0x30, resourceGeneration, resourceUpload, resourcePart
@@ -17,7 +19,7 @@ package enum RowKey {
             case .key, .keyNames, .tenants, .usage, .grants, .limits, .limitCount, .policies: true
             case .resource, .resourceUpload, .resourcePart: true
             // The state machine resets these itself.
-            case .approvers, .approvalRequest, .backupSettings: false
+            case .approvers, .approvalRequest, .backupSettings, .trailHead, .earlierMarks, .ledger: false
             case .clock, .featureLevel, .placement, .epochStatus, .lifecycle, .holder, .epoch, .idempotency, .escrow,
                 .auditAnchor, .resourceGeneration, .cluster, .node, .regions, .placements, .group:
                 false
@@ -32,8 +34,10 @@ package enum RowKey {
         withUnsafeBytes(of: number.bigEndian) { key(kind, $0) }
     }
 
+    /// Spreads names over buckets. Rows in a bucket are told apart by name, so a collision, even a wanted one, costs
+    /// time and nothing else.
     static func digest(_ kind: Kind, _ name: some Sequence<UInt8>) -> [UInt8] {
-        number(kind, fnv(name))
+        number(kind, UInt128(fnv1a: name))
     }
 
     static func id(_ kind: Kind, _ bytes: [UInt8]) -> [UInt8] { [kind.rawValue] + bytes }
@@ -54,16 +58,5 @@ package enum RowKey {
             for place in 0..<rest.count { key[1 + place] = rest[place] }
             count = 1 + rest.count
         }
-    }
-
-    /// FNV-1a, 128 bit (IETF draft-eastlake-fnv). Spreads names over buckets; rows in a bucket are told apart by name,
-    /// so a collision, even a wanted one, costs time and nothing else.
-    private static func fnv(_ bytes: some Sequence<UInt8>) -> UInt128 {
-        var hash: UInt128 = 0x6c62_272e_07bb_0142_62b8_2175_6295_c58d
-        for byte in bytes {
-            hash ^= UInt128(byte)
-            hash &*= 0x0000_0000_0100_0000_0000_0000_0000_013b
-        }
-        return hash
     }
 }

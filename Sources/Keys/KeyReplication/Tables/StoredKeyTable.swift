@@ -158,6 +158,32 @@ struct StoredKeyTable: KeyTable {
     mutating func escrows() -> [EpochEscrow] { rows.rows(.escrow) }
     mutating func put(_ escrow: EpochEscrow) { rows.put(escrow, at: RowKey.id(.escrow, escrow.checkValue)) }
 
+    // MARK: History
+
+    mutating func trailHead() -> TrailHead? {
+        cache.hasChanged(.trailHead) ? rows.row(RowKey.single(.trailHead)) : cache.view.trailHead
+    }
+    mutating func setTrailHead(_ head: TrailHead) {
+        cache.change(.trailHead)
+        rows.put(head, at: RowKey.single(.trailHead))
+    }
+
+    mutating func earlierMarks() -> Trail {
+        cache.hasChanged(.earlierMarks) ? rows.row(RowKey.single(.earlierMarks)) ?? Trail() : cache.view.earlierMarks
+    }
+    mutating func setEarlierMarks(_ trail: Trail) {
+        cache.change(.earlierMarks)
+        rows.put(trail, at: RowKey.single(.earlierMarks))
+    }
+
+    mutating func ledger() -> HistoryLedger {
+        cache.hasChanged(.ledger) ? rows.row(RowKey.single(.ledger)) ?? HistoryLedger() : cache.view.ledger
+    }
+    mutating func setLedger(_ ledger: HistoryLedger) {
+        cache.change(.ledger)
+        rows.put(ledger, at: RowKey.single(.ledger))
+    }
+
     // MARK: Policies
 
     mutating func policy(named name: String) -> Policy? { rows.policy(named: name) }

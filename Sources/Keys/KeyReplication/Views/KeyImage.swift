@@ -12,6 +12,7 @@ package struct KeyImage: Sendable {
     package let placement: PlacementRecord?
     package let backupSettings: BackupSettings
     package let escrows: [EpochEscrow]
+    package let history: KnownHistory
     /// Whether a resource has a body that is in the store and not in this image.
     package let hasStoredBodies: Bool
 
@@ -37,6 +38,7 @@ package struct KeyImage: Sendable {
         placement = state.placement
         backupSettings = state.backupSettings
         escrows = state.escrows.rows
+        history = state.history
         backedUpKeyCount = state.keys.count - state.keys.summaries.copies.count
         keyRows = state.keys.rows
         usageRows = state.usage.rows

@@ -237,6 +237,11 @@ package final class KeyView: Sendable {
     // MARK: - Backups
 
     package var backupSettings: BackupSettings { state.withLock { $0.backupSettings } }
+    /// Nil below feature level `markedHistories`.
+    package var trailHead: TrailHead? { state.withLock { $0.trailHead } }
+    var earlierMarks: Trail { state.withLock { $0.earlierMarks } }
+    package var ledger: HistoryLedger { state.withLock { $0.ledger } }
+    package var history: KnownHistory { state.withLock { $0.history } }
     package var escrows: [EpochEscrow] { state.withLock { $0.escrows.rows } }
     /// All rows as they are now, in constant time.
     package func image() -> KeyImage { state.withLock { KeyImage($0, of: self) } }

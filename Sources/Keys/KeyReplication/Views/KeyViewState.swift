@@ -14,6 +14,9 @@ struct KeyViewState: Sendable {
     private(set) var hasTenantRotation = false
     private(set) var lifecycle = LifecycleRecord()
     private(set) var backupSettings = BackupSettings()
+    private(set) var trailHead: TrailHead?
+    private(set) var earlierMarks = Trail()
+    private(set) var ledger = HistoryLedger()
     private(set) var escrows = SortedRows<RowBytes, EpochEscrow>()
     private(set) var auditAnchors = SortedRows<RowBytes, AuditAnchor>()
     private(set) var holders = SortedRows<UInt64, Holder>()
@@ -58,6 +61,8 @@ struct KeyViewState: Sendable {
         }
         finish(at: position)
     }
+
+    var history: KnownHistory { KnownHistory(trail: earlierMarks.continued(by: trailHead), ledger: ledger) }
 
     mutating func key(_ id: KeyID) -> KeyEntry? {
         do {
@@ -140,6 +145,9 @@ struct KeyViewState: Sendable {
         case .lifecycle: if let value { lifecycle = try LifecycleRecord(bytes: value) }
         case .usage: if let value { usage.put(value, of: try KeyUsage(bytes: value).key) }
         case .backupSettings: backupSettings = try BackupSettings(bytes: value ?? [])
+        case .trailHead: trailHead = try value.map(TrailHead.init(bytes:))
+        case .earlierMarks: earlierMarks = try Trail(bytes: value ?? [])
+        case .ledger: ledger = try HistoryLedger(bytes: value ?? [])
         case .escrow: escrows[RowBytes(key)] = try value.map(EpochEscrow.init(bytes:))
         case .auditAnchor: auditAnchors[RowBytes(key)] = try value.map(AuditAnchor.init(bytes:))
         case .holder: try takeHolder(key, value)

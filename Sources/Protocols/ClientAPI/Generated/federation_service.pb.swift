@@ -249,6 +249,9 @@ package nonisolated struct Claviger_V1_Placement: Sendable {
   /// vote, and non-voters that are leaving.
   package var changing: [String] = []
 
+  /// The federation that this one has replaced had the placement, and nothing was restored into it yet.
+  package var awaitsRestore: Bool = false
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -270,61 +273,119 @@ package nonisolated struct Claviger_V1_Replica: Sendable {
   package init() {}
 }
 
-package nonisolated struct Claviger_V1_Group: Sendable {
+package nonisolated struct Claviger_V1_Group: @unchecked Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  package var id: UInt64 = 0
+  package var id: UInt64 {
+    get {_storage._id}
+    set {_uniqueStorage()._id = newValue}
+  }
 
   /// Empty for the directory.
-  package var placement: String = String()
+  package var placement: String {
+    get {_storage._placement}
+    set {_uniqueStorage()._placement = newValue}
+  }
 
-  package var leader: String = String()
+  package var leader: String {
+    get {_storage._leader}
+    set {_uniqueStorage()._leader = newValue}
+  }
 
-  package var term: UInt64 = 0
+  package var term: UInt64 {
+    get {_storage._term}
+    set {_uniqueStorage()._term = newValue}
+  }
 
-  package var commit: UInt64 = 0
+  package var commit: UInt64 {
+    get {_storage._commit}
+    set {_uniqueStorage()._commit = newValue}
+  }
 
-  package var applied: UInt64 = 0
+  package var applied: UInt64 {
+    get {_storage._applied}
+    set {_uniqueStorage()._applied = newValue}
+  }
 
-  package var replicas: [Claviger_V1_Replica] = []
+  package var replicas: [Claviger_V1_Replica] {
+    get {_storage._replicas}
+    set {_uniqueStorage()._replicas = newValue}
+  }
 
   /// How long ago the answering node's state was confirmed by a quorum; the largest number: never since it started.
-  package var freshnessMilliseconds: UInt64 = 0
+  package var freshnessMilliseconds: UInt64 {
+    get {_storage._freshnessMilliseconds}
+    set {_uniqueStorage()._freshnessMilliseconds = newValue}
+  }
 
   /// Which behaviour is switched on in the group.
-  package var featureLevel: UInt32 = 0
+  package var featureLevel: UInt32 {
+    get {_storage._featureLevel}
+    set {_uniqueStorage()._featureLevel = newValue}
+  }
 
   /// Why the group stopped on the answering node; empty while it works.
-  package var stopped: String = String()
+  package var stopped: String {
+    get {_storage._stopped}
+    set {_uniqueStorage()._stopped = newValue}
+  }
 
   /// The replica has stopped with its log intact, so that a recovery can continue it.
-  package var isFenced: Bool = false
+  package var isFenced: Bool {
+    get {_storage._isFenced}
+    set {_uniqueStorage()._isFenced = newValue}
+  }
 
   /// Where the log of the answering node ends.
-  package var lastTerm: UInt64 = 0
+  package var lastTerm: UInt64 {
+    get {_storage._lastTerm}
+    set {_uniqueStorage()._lastTerm = newValue}
+  }
 
-  package var lastIndex: UInt64 = 0
+  package var lastIndex: UInt64 {
+    get {_storage._lastIndex}
+    set {_uniqueStorage()._lastIndex = newValue}
+  }
 
   /// Counts the restores in the replica's history up to `applied`. In NodeStatus only.
   package var generation: UInt64 {
-    get {_generation ?? 0}
-    set {_generation = newValue}
+    get {_storage._generation ?? 0}
+    set {_uniqueStorage()._generation = newValue}
   }
   /// Returns true if `generation` has been explicitly set.
-  package var hasGeneration: Bool {self._generation != nil}
+  package var hasGeneration: Bool {_storage._generation != nil}
   /// Clears the value of `generation`. Subsequent reads from it will return its default value.
-  package mutating func clearGeneration() {self._generation = nil}
+  package mutating func clearGeneration() {_uniqueStorage()._generation = nil}
 
   /// The name that the replica has for its placement, if the node's directory does not know the group.
-  package var forgottenPlacement: String = String()
+  package var forgottenPlacement: String {
+    get {_storage._forgottenPlacement}
+    set {_uniqueStorage()._forgottenPlacement = newValue}
+  }
+
+  /// Of a placement's replica, in NodeStatus only. Absent before version 0.4.
+  package var rows: Claviger_V1_RowsStatus {
+    get {_storage._rows ?? Claviger_V1_RowsStatus()}
+    set {_uniqueStorage()._rows = newValue}
+  }
+  /// Returns true if `rows` has been explicitly set.
+  package var hasRows: Bool {_storage._rows != nil}
+  /// Clears the value of `rows`. Subsequent reads from it will return its default value.
+  package mutating func clearRows() {_uniqueStorage()._rows = nil}
+
+  /// The replica has stopped because its log contradicts that of its group, as when disks have gone back in time.
+  package var hasDiverged_p: Bool {
+    get {_storage._hasDiverged_p}
+    set {_uniqueStorage()._hasDiverged_p = newValue}
+  }
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
 
-  fileprivate var _generation: UInt64? = nil
+  fileprivate var _storage = _StorageClass.defaultInstance
 }
 
 package nonisolated struct Claviger_V1_DescribeFederationResponse: Sendable {
@@ -788,6 +849,11 @@ package nonisolated struct Claviger_V1_NodeStatusResponse: @unchecked Sendable {
   /// Clears the value of `health`. Subsequent reads from it will return its default value.
   package mutating func clearHealth() {_uniqueStorage()._health = nil}
 
+  package var remnants: [Claviger_V1_RemnantStatus] {
+    get {_storage._remnants}
+    set {_uniqueStorage()._remnants = newValue}
+  }
+
   /// Absent from version 0.1.
   package var host: Claviger_V1_Host {
     get {_storage._host ?? Claviger_V1_Host()}
@@ -1111,7 +1177,7 @@ nonisolated extension Claviger_V1_Node: SwiftProtobuf.Message, SwiftProtobuf._Me
 
 nonisolated extension Claviger_V1_Placement: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".Placement"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}jurisdictions\0\u{1}holders\0\u{1}leader\0\u{3}preferred_region\0\u{1}replicas\0\u{1}group\0\u{3}maximum_staleness_milliseconds\0\u{1}wiping\0\u{1}wiped\0\u{1}abandoned\0\u{1}survive\0\u{3}serve_plaintext_at\0\u{3}non_voters\0\u{1}changing\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}jurisdictions\0\u{1}holders\0\u{1}leader\0\u{3}preferred_region\0\u{1}replicas\0\u{1}group\0\u{3}maximum_staleness_milliseconds\0\u{1}wiping\0\u{1}wiped\0\u{1}abandoned\0\u{1}survive\0\u{3}serve_plaintext_at\0\u{3}non_voters\0\u{1}changing\0\u{3}awaits_restore\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1134,6 +1200,7 @@ nonisolated extension Claviger_V1_Placement: SwiftProtobuf.Message, SwiftProtobu
       case 13: try { try decoder.decodeRepeatedStringField(value: &self.servePlaintextAt) }()
       case 14: try { try decoder.decodeRepeatedStringField(value: &self.nonVoters) }()
       case 15: try { try decoder.decodeRepeatedStringField(value: &self.changing) }()
+      case 16: try { try decoder.decodeSingularBoolField(value: &self.awaitsRestore) }()
       default: break
       }
     }
@@ -1185,6 +1252,9 @@ nonisolated extension Claviger_V1_Placement: SwiftProtobuf.Message, SwiftProtobu
     if !self.changing.isEmpty {
       try visitor.visitRepeatedStringField(value: self.changing, fieldNumber: 15)
     }
+    if self.awaitsRestore != false {
+      try visitor.visitSingularBoolField(value: self.awaitsRestore, fieldNumber: 16)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1204,6 +1274,7 @@ nonisolated extension Claviger_V1_Placement: SwiftProtobuf.Message, SwiftProtobu
     if lhs.servePlaintextAt != rhs.servePlaintextAt {return false}
     if lhs.nonVoters != rhs.nonVoters {return false}
     if lhs.changing != rhs.changing {return false}
+    if lhs.awaitsRestore != rhs.awaitsRestore {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -1251,103 +1322,181 @@ nonisolated extension Claviger_V1_Replica: SwiftProtobuf.Message, SwiftProtobuf.
 
 nonisolated extension Claviger_V1_Group: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".Group"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}placement\0\u{1}leader\0\u{1}term\0\u{1}commit\0\u{1}applied\0\u{1}replicas\0\u{3}freshness_milliseconds\0\u{3}feature_level\0\u{1}stopped\0\u{3}is_fenced\0\u{3}last_term\0\u{3}last_index\0\u{2}\u{7}generation\0\u{3}forgotten_placement\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}placement\0\u{1}leader\0\u{1}term\0\u{1}commit\0\u{1}applied\0\u{1}replicas\0\u{3}freshness_milliseconds\0\u{3}feature_level\0\u{1}stopped\0\u{3}is_fenced\0\u{3}last_term\0\u{3}last_index\0\u{2}\u{7}generation\0\u{3}forgotten_placement\0\u{1}rows\0\u{3}has_diverged\0")
+
+  fileprivate class _StorageClass {
+    var _id: UInt64 = 0
+    var _placement: String = String()
+    var _leader: String = String()
+    var _term: UInt64 = 0
+    var _commit: UInt64 = 0
+    var _applied: UInt64 = 0
+    var _replicas: [Claviger_V1_Replica] = []
+    var _freshnessMilliseconds: UInt64 = 0
+    var _featureLevel: UInt32 = 0
+    var _stopped: String = String()
+    var _isFenced: Bool = false
+    var _lastTerm: UInt64 = 0
+    var _lastIndex: UInt64 = 0
+    var _generation: UInt64? = nil
+    var _forgottenPlacement: String = String()
+    var _rows: Claviger_V1_RowsStatus? = nil
+    var _hasDiverged_p: Bool = false
+
+      // This property is used as the initial default value for new instances of the type.
+      // The type itself is protecting the reference to its storage via CoW semantics.
+      // This will force a copy to be made of this reference when the first mutation occurs;
+      // hence, it is safe to mark this as `nonisolated(unsafe)`.
+      static nonisolated(unsafe) let defaultInstance = _StorageClass()
+
+    private init() {}
+
+    init(copying source: _StorageClass) {
+      _id = source._id
+      _placement = source._placement
+      _leader = source._leader
+      _term = source._term
+      _commit = source._commit
+      _applied = source._applied
+      _replicas = source._replicas
+      _freshnessMilliseconds = source._freshnessMilliseconds
+      _featureLevel = source._featureLevel
+      _stopped = source._stopped
+      _isFenced = source._isFenced
+      _lastTerm = source._lastTerm
+      _lastIndex = source._lastIndex
+      _generation = source._generation
+      _forgottenPlacement = source._forgottenPlacement
+      _rows = source._rows
+      _hasDiverged_p = source._hasDiverged_p
+    }
+  }
+
+  fileprivate mutating func _uniqueStorage() -> _StorageClass {
+    if !isKnownUniquelyReferenced(&_storage) {
+      _storage = _StorageClass(copying: _storage)
+    }
+    return _storage
+  }
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    while let fieldNumber = try decoder.nextFieldNumber() {
-      // The use of inline closures is to circumvent an issue where the compiler
-      // allocates stack space for every case branch when no optimizations are
-      // enabled. https://github.com/apple/swift-protobuf/issues/1034
-      switch fieldNumber {
-      case 1: try { try decoder.decodeSingularUInt64Field(value: &self.id) }()
-      case 2: try { try decoder.decodeSingularStringField(value: &self.placement) }()
-      case 3: try { try decoder.decodeSingularStringField(value: &self.leader) }()
-      case 4: try { try decoder.decodeSingularUInt64Field(value: &self.term) }()
-      case 5: try { try decoder.decodeSingularUInt64Field(value: &self.commit) }()
-      case 6: try { try decoder.decodeSingularUInt64Field(value: &self.applied) }()
-      case 7: try { try decoder.decodeRepeatedMessageField(value: &self.replicas) }()
-      case 8: try { try decoder.decodeSingularUInt64Field(value: &self.freshnessMilliseconds) }()
-      case 9: try { try decoder.decodeSingularUInt32Field(value: &self.featureLevel) }()
-      case 10: try { try decoder.decodeSingularStringField(value: &self.stopped) }()
-      case 11: try { try decoder.decodeSingularBoolField(value: &self.isFenced) }()
-      case 12: try { try decoder.decodeSingularUInt64Field(value: &self.lastTerm) }()
-      case 13: try { try decoder.decodeSingularUInt64Field(value: &self.lastIndex) }()
-      case 20: try { try decoder.decodeSingularUInt64Field(value: &self._generation) }()
-      case 21: try { try decoder.decodeSingularStringField(value: &self.forgottenPlacement) }()
-      default: break
+    _ = _uniqueStorage()
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      while let fieldNumber = try decoder.nextFieldNumber() {
+        // The use of inline closures is to circumvent an issue where the compiler
+        // allocates stack space for every case branch when no optimizations are
+        // enabled. https://github.com/apple/swift-protobuf/issues/1034
+        switch fieldNumber {
+        case 1: try { try decoder.decodeSingularUInt64Field(value: &_storage._id) }()
+        case 2: try { try decoder.decodeSingularStringField(value: &_storage._placement) }()
+        case 3: try { try decoder.decodeSingularStringField(value: &_storage._leader) }()
+        case 4: try { try decoder.decodeSingularUInt64Field(value: &_storage._term) }()
+        case 5: try { try decoder.decodeSingularUInt64Field(value: &_storage._commit) }()
+        case 6: try { try decoder.decodeSingularUInt64Field(value: &_storage._applied) }()
+        case 7: try { try decoder.decodeRepeatedMessageField(value: &_storage._replicas) }()
+        case 8: try { try decoder.decodeSingularUInt64Field(value: &_storage._freshnessMilliseconds) }()
+        case 9: try { try decoder.decodeSingularUInt32Field(value: &_storage._featureLevel) }()
+        case 10: try { try decoder.decodeSingularStringField(value: &_storage._stopped) }()
+        case 11: try { try decoder.decodeSingularBoolField(value: &_storage._isFenced) }()
+        case 12: try { try decoder.decodeSingularUInt64Field(value: &_storage._lastTerm) }()
+        case 13: try { try decoder.decodeSingularUInt64Field(value: &_storage._lastIndex) }()
+        case 20: try { try decoder.decodeSingularUInt64Field(value: &_storage._generation) }()
+        case 21: try { try decoder.decodeSingularStringField(value: &_storage._forgottenPlacement) }()
+        case 22: try { try decoder.decodeSingularMessageField(value: &_storage._rows) }()
+        case 23: try { try decoder.decodeSingularBoolField(value: &_storage._hasDiverged_p) }()
+        default: break
+        }
       }
     }
   }
 
   package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    // The use of inline closures is to circumvent an issue where the compiler
-    // allocates stack space for every if/case branch local when no optimizations
-    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
-    // https://github.com/apple/swift-protobuf/issues/1182
-    if self.id != 0 {
-      try visitor.visitSingularUInt64Field(value: self.id, fieldNumber: 1)
-    }
-    if !self.placement.isEmpty {
-      try visitor.visitSingularStringField(value: self.placement, fieldNumber: 2)
-    }
-    if !self.leader.isEmpty {
-      try visitor.visitSingularStringField(value: self.leader, fieldNumber: 3)
-    }
-    if self.term != 0 {
-      try visitor.visitSingularUInt64Field(value: self.term, fieldNumber: 4)
-    }
-    if self.commit != 0 {
-      try visitor.visitSingularUInt64Field(value: self.commit, fieldNumber: 5)
-    }
-    if self.applied != 0 {
-      try visitor.visitSingularUInt64Field(value: self.applied, fieldNumber: 6)
-    }
-    if !self.replicas.isEmpty {
-      try visitor.visitRepeatedMessageField(value: self.replicas, fieldNumber: 7)
-    }
-    if self.freshnessMilliseconds != 0 {
-      try visitor.visitSingularUInt64Field(value: self.freshnessMilliseconds, fieldNumber: 8)
-    }
-    if self.featureLevel != 0 {
-      try visitor.visitSingularUInt32Field(value: self.featureLevel, fieldNumber: 9)
-    }
-    if !self.stopped.isEmpty {
-      try visitor.visitSingularStringField(value: self.stopped, fieldNumber: 10)
-    }
-    if self.isFenced != false {
-      try visitor.visitSingularBoolField(value: self.isFenced, fieldNumber: 11)
-    }
-    if self.lastTerm != 0 {
-      try visitor.visitSingularUInt64Field(value: self.lastTerm, fieldNumber: 12)
-    }
-    if self.lastIndex != 0 {
-      try visitor.visitSingularUInt64Field(value: self.lastIndex, fieldNumber: 13)
-    }
-    try { if let v = self._generation {
-      try visitor.visitSingularUInt64Field(value: v, fieldNumber: 20)
-    } }()
-    if !self.forgottenPlacement.isEmpty {
-      try visitor.visitSingularStringField(value: self.forgottenPlacement, fieldNumber: 21)
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every if/case branch local when no optimizations
+      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+      // https://github.com/apple/swift-protobuf/issues/1182
+      if _storage._id != 0 {
+        try visitor.visitSingularUInt64Field(value: _storage._id, fieldNumber: 1)
+      }
+      if !_storage._placement.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._placement, fieldNumber: 2)
+      }
+      if !_storage._leader.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._leader, fieldNumber: 3)
+      }
+      if _storage._term != 0 {
+        try visitor.visitSingularUInt64Field(value: _storage._term, fieldNumber: 4)
+      }
+      if _storage._commit != 0 {
+        try visitor.visitSingularUInt64Field(value: _storage._commit, fieldNumber: 5)
+      }
+      if _storage._applied != 0 {
+        try visitor.visitSingularUInt64Field(value: _storage._applied, fieldNumber: 6)
+      }
+      if !_storage._replicas.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._replicas, fieldNumber: 7)
+      }
+      if _storage._freshnessMilliseconds != 0 {
+        try visitor.visitSingularUInt64Field(value: _storage._freshnessMilliseconds, fieldNumber: 8)
+      }
+      if _storage._featureLevel != 0 {
+        try visitor.visitSingularUInt32Field(value: _storage._featureLevel, fieldNumber: 9)
+      }
+      if !_storage._stopped.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._stopped, fieldNumber: 10)
+      }
+      if _storage._isFenced != false {
+        try visitor.visitSingularBoolField(value: _storage._isFenced, fieldNumber: 11)
+      }
+      if _storage._lastTerm != 0 {
+        try visitor.visitSingularUInt64Field(value: _storage._lastTerm, fieldNumber: 12)
+      }
+      if _storage._lastIndex != 0 {
+        try visitor.visitSingularUInt64Field(value: _storage._lastIndex, fieldNumber: 13)
+      }
+      try { if let v = _storage._generation {
+        try visitor.visitSingularUInt64Field(value: v, fieldNumber: 20)
+      } }()
+      if !_storage._forgottenPlacement.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._forgottenPlacement, fieldNumber: 21)
+      }
+      try { if let v = _storage._rows {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 22)
+      } }()
+      if _storage._hasDiverged_p != false {
+        try visitor.visitSingularBoolField(value: _storage._hasDiverged_p, fieldNumber: 23)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   package static func ==(lhs: Claviger_V1_Group, rhs: Claviger_V1_Group) -> Bool {
-    if lhs.id != rhs.id {return false}
-    if lhs.placement != rhs.placement {return false}
-    if lhs.leader != rhs.leader {return false}
-    if lhs.term != rhs.term {return false}
-    if lhs.commit != rhs.commit {return false}
-    if lhs.applied != rhs.applied {return false}
-    if lhs.replicas != rhs.replicas {return false}
-    if lhs.freshnessMilliseconds != rhs.freshnessMilliseconds {return false}
-    if lhs.featureLevel != rhs.featureLevel {return false}
-    if lhs.stopped != rhs.stopped {return false}
-    if lhs.isFenced != rhs.isFenced {return false}
-    if lhs.lastTerm != rhs.lastTerm {return false}
-    if lhs.lastIndex != rhs.lastIndex {return false}
-    if lhs._generation != rhs._generation {return false}
-    if lhs.forgottenPlacement != rhs.forgottenPlacement {return false}
+    if lhs._storage !== rhs._storage {
+      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
+        let _storage = _args.0
+        let rhs_storage = _args.1
+        if _storage._id != rhs_storage._id {return false}
+        if _storage._placement != rhs_storage._placement {return false}
+        if _storage._leader != rhs_storage._leader {return false}
+        if _storage._term != rhs_storage._term {return false}
+        if _storage._commit != rhs_storage._commit {return false}
+        if _storage._applied != rhs_storage._applied {return false}
+        if _storage._replicas != rhs_storage._replicas {return false}
+        if _storage._freshnessMilliseconds != rhs_storage._freshnessMilliseconds {return false}
+        if _storage._featureLevel != rhs_storage._featureLevel {return false}
+        if _storage._stopped != rhs_storage._stopped {return false}
+        if _storage._isFenced != rhs_storage._isFenced {return false}
+        if _storage._lastTerm != rhs_storage._lastTerm {return false}
+        if _storage._lastIndex != rhs_storage._lastIndex {return false}
+        if _storage._generation != rhs_storage._generation {return false}
+        if _storage._forgottenPlacement != rhs_storage._forgottenPlacement {return false}
+        if _storage._rows != rhs_storage._rows {return false}
+        if _storage._hasDiverged_p != rhs_storage._hasDiverged_p {return false}
+        return true
+      }
+      if !storagesAreEqual {return false}
+    }
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -2055,7 +2204,7 @@ nonisolated extension Claviger_V1_HealthSeal: SwiftProtobuf.Message, SwiftProtob
 
 nonisolated extension Claviger_V1_NodeStatusResponse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".NodeStatusResponse"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}node\0\u{1}region\0\u{1}version\0\u{3}is_sealed\0\u{3}is_draining\0\u{1}started\0\u{1}groups\0\u{3}isolated_seconds\0\u{3}highest_feature_level\0\u{3}certificate_ends\0\u{1}fence\0\u{2}\u{9}incarnation\0\u{1}health\0\u{2}'host\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}node\0\u{1}region\0\u{1}version\0\u{3}is_sealed\0\u{3}is_draining\0\u{1}started\0\u{1}groups\0\u{3}isolated_seconds\0\u{3}highest_feature_level\0\u{3}certificate_ends\0\u{1}fence\0\u{2}\u{9}incarnation\0\u{1}health\0\u{1}remnants\0\u{2}&host\0")
 
   fileprivate class _StorageClass {
     var _node: String = String()
@@ -2071,6 +2220,7 @@ nonisolated extension Claviger_V1_NodeStatusResponse: SwiftProtobuf.Message, Swi
     var _fence: String = String()
     var _incarnation: UInt32 = 0
     var _health: Claviger_V1_HealthReport? = nil
+    var _remnants: [Claviger_V1_RemnantStatus] = []
     var _host: Claviger_V1_Host? = nil
 
       // This property is used as the initial default value for new instances of the type.
@@ -2095,6 +2245,7 @@ nonisolated extension Claviger_V1_NodeStatusResponse: SwiftProtobuf.Message, Swi
       _fence = source._fence
       _incarnation = source._incarnation
       _health = source._health
+      _remnants = source._remnants
       _host = source._host
     }
   }
@@ -2127,6 +2278,7 @@ nonisolated extension Claviger_V1_NodeStatusResponse: SwiftProtobuf.Message, Swi
         case 11: try { try decoder.decodeSingularStringField(value: &_storage._fence) }()
         case 20: try { try decoder.decodeSingularUInt32Field(value: &_storage._incarnation) }()
         case 21: try { try decoder.decodeSingularMessageField(value: &_storage._health) }()
+        case 22: try { try decoder.decodeRepeatedMessageField(value: &_storage._remnants) }()
         case 60: try { try decoder.decodeSingularMessageField(value: &_storage._host) }()
         default: break
         }
@@ -2179,6 +2331,9 @@ nonisolated extension Claviger_V1_NodeStatusResponse: SwiftProtobuf.Message, Swi
       try { if let v = _storage._health {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 21)
       } }()
+      if !_storage._remnants.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._remnants, fieldNumber: 22)
+      }
       try { if let v = _storage._host {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 60)
       } }()
@@ -2204,6 +2359,7 @@ nonisolated extension Claviger_V1_NodeStatusResponse: SwiftProtobuf.Message, Swi
         if _storage._fence != rhs_storage._fence {return false}
         if _storage._incarnation != rhs_storage._incarnation {return false}
         if _storage._health != rhs_storage._health {return false}
+        if _storage._remnants != rhs_storage._remnants {return false}
         if _storage._host != rhs_storage._host {return false}
         return true
       }

@@ -236,6 +236,7 @@ package struct FederationHandler: NativeHandler {
         reply.groups = groups.map { group in
             var message = group.message
             if let generation = federation.generation(of: group) { message.generation = generation }
+            if let view = federation.rows(of: group) { message.rows = Claviger_V1_RowsStatus(view) }
             return message
         }
         if let report = health(context, jurisdictions, groups) { reply.health = report.message }

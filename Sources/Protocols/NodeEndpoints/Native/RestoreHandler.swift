@@ -119,14 +119,7 @@ package struct RestoreHandler: NativeHandler {
 extension RestoreState {
     fileprivate var message: Claviger_V1_RestoreState {
         var reply = Claviger_V1_RestoreState()
-        reply.stage =
-            switch record.stage {
-            case nil: "open"
-            case .loading: "loading"
-            case .redoing: "redoing"
-            case .held: "held"
-            case .discarding: "discarding"
-            }
+        reply.stage = record.stageName
         reply.keys = UInt64(keys)
         reply.resources = Claviger_V1_ResourceCount.list(resources)
         reply.backup = record.restoring

@@ -86,6 +86,10 @@ package final class BackupService: Sendable {
                 manifest.sharesLocation = shares
                 manifest.founding = image.epochs.first.map { Hexadecimal.encode($0.keyCheckValue) }
             }
+            if manifestFormat >= 3, image.history.trail.end != nil {
+                manifest.format = 3
+                manifest.trail = image.history.trail
+            }
             call.record.effect = .backup(.begun(backup: manifest.id, location: location, sharesLocation: shares))
             let issue = BackupCommand.issueShares(
                 epochs.map(\.number), custodians: manifest.custodians, locations: [location, shares])
@@ -149,7 +153,7 @@ package final class BackupService: Sendable {
     private func federationPart(
         of manifest: inout BackupManifest
     ) async -> (plaintexts: [[UInt8]], isConfirmed: Bool) {
-        guard manifest.format == 2 else { return ([], true) }
+        guard manifest.format >= 2 else { return ([], true) }
         let part = await federation.chunks()
         manifest.federationChunks = part.plaintexts.count
         return (part.plaintexts, part.isConfirmed)

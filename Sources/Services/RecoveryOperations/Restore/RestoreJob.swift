@@ -136,6 +136,9 @@ actor RestoreJob {
             // An older program could not read the entry, and would halt.
             try FeatureLevel.require(FeatureLevel.cachedDataKeys, inForce: runtimeLevel)
         }
+        if item.concernsHistories, options.mode != .drill {
+            try FeatureLevel.require(FeatureLevel.markedHistories, inForce: runtimeLevel)
+        }
         switch item {
         case .approvers(var approvers):
             approvers.group = runtime.group.rawValue

@@ -64,7 +64,7 @@ struct RestoreStart: Sendable {
     /// How many approvers the real run would wait for.
     func missingApprovals(for requester: String) throws(KMSError) -> UInt32 {
         guard let present, step != .redo, present.restoring != origin.backup else { return 0 }
-        guard step == .load || present.needsApprovalToReplace else { return 0 }
+        guard step == .load || present.needsApproval(toBeReplacedBy: origin.backup) else { return 0 }
         return try runtime.view.missingApprovals(for: requester) { $0.contains("\"\(origin.backup)\", with") }
     }
 

@@ -121,6 +121,10 @@ extension PinnedEffects {
         Pin("recoverPlacement", "adoption of group 2 on a, b", .restore(.adopted(group: 2, voters: ["a", "b"]))),
         Pin("manageNodes", "remnant R written", .restore(.remnantWritten(id: "R"))),
         Pin("manageNodes", "remnant R erased", .restore(.remnantErased(id: "R"))),
+        Pin("recoverPlacement", "source a/R noted", .restore(.sourceNoted("a/R"))),
+        Pin("recoverPlacement", "redo of 3 lost writes", .restore(.lostWritesRepeated(count: 3))),
+        Pin("recoverPlacement", "warnings of lost writes acknowledged", .restore(.warningsAcknowledged)),
+        Pin("recoverPlacement", "recovery concluded", .restore(.concluded)),
     ]
 
     static let federation: [Pin] = [

@@ -422,5 +422,10 @@ enum PinnedRefusals {
         2640 cacheAgeOutOfRange() invalidRequest
         2641 keyNotCacheable(key) invalidKeyState
         2642 versionStillCached(version,key,name) invalidKeyState
+        2700 malformedSource() invalidRequest
+        2701 noSuchSource(name) invalidRequest
+        2702 tooManySources(count) quotaExceeded
+        2703 mergeNotBegun(name) generationConflict
+        2704 warningsChanged() generationConflict
         """
 }

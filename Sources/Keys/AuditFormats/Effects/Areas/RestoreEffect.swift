@@ -55,6 +55,12 @@ package enum RestoreEffect: Hashable, Sendable {
     case adopted(group: UInt64, voters: [String])
     case remnantWritten(id: String)
     case remnantErased(id: String)
+
+    // Other histories
+    case sourceNoted(String)
+    case lostWritesRepeated(count: Int)
+    case warningsAcknowledged
+    case concluded
 }
 
 extension RestoreEffect: EffectArea {
@@ -84,10 +90,16 @@ extension RestoreEffect: EffectArea {
         case .adopted(let group, let voters): "adoption of group \(group) on \(EffectText.commas(voters))"
         case .remnantWritten(let id): "remnant \(id) written"
         case .remnantErased(let id): "remnant \(id) erased"
+        case .sourceNoted(let name): "source \(name) noted"
+        case .lostWritesRepeated(let count): "redo of \(count) lost writes"
+        case .warningsAcknowledged: "warnings of lost writes acknowledged"
+        case .concluded: "recovery concluded"
         }
     }
 
-    static let forms: [Form] = fixed([.abandoned, .closedForRedo, .redoEnded, .opened, .adoptionPlanned]) + withValues
+    static let forms: [Form] =
+        fixed([.abandoned, .closedForRedo, .redoEnded, .opened, .adoptionPlanned, .warningsAcknowledged, .concluded])
+        + withValues
 
     private static let withValues: [Form] = [
         Form("% of backup % begun, shares: [*]") {
@@ -112,6 +124,8 @@ extension RestoreEffect: EffectArea {
         Form("adoption of group # on *") { .adopted(group: $0.number(0), voters: $0.list(1)) },
         Form("remnant % written") { .remnantWritten(id: $0[0]) },
         Form("remnant % erased") { .remnantErased(id: $0[0]) },
+        Form("source % noted") { .sourceNoted($0[0]) },
+        Form("redo of # lost writes") { .lostWritesRepeated(count: $0.number(0)) },
     ]
 
     private static func beginning(of backup: String, _ custodians: [String]) -> String {

@@ -1,0 +1,79 @@
+import KeyModel
+
+extension PlanNeed {
+    /// What is missing and how to give it, without a final period.
+    package var text: String {
+        switch self {
+        case .startNode(let node, let groups):
+            let need = groups.isEmpty ? "" : ", which \(groups.listed) cannot do without"
+            return "start \(node)\(need): with its disk if that still exists, otherwise with an empty one. If the "
+                + "machine is lost for good, add a node and run 'claviger recover --replace \(node)=NEW'"
+        case .salvage(let node):
+            return "\(node) runs on a disk that cannot rejoin: stop it, move its data directory to OLD, and start it "
+                + "with its latest disk or an empty one, and with '--salvage OLD'"
+        case .upgradeNode(let node):
+            return "upgrade the fenced node \(node): its version would erase the keys that only its disk has"
+        case .upgrade(let name, let absent):
+            let start = absent.isEmpty ? "" : "start \(absent.listed), then "
+            let smaller = absent.isEmpty ? "" : ". \(Self.withoutAbsentNodes)"
+            return "\(name) needs a higher feature level: \(start)run 'claviger federation upgrade'\(smaller)"
+        case .setUp(let absent):
+            guard !absent.isEmpty else {
+                return "no node has a directory that can go on: move all data directories aside, and start the nodes "
+                    + "with empty ones, and with '--salvage OLD'"
+            }
+            return "no node that answers has a directory that can go on: start \(absent.listed). "
+                + Self.withoutAbsentNodes
+        case .setClock(let node):
+            return "the dates of \(node) and of this host differ by more than five minutes: correct the wrong one, "
+                + "because the date decides between two recoveries of the directory"
+        case .network(let name):
+            return "\(name ?? "the directory") has two leaders: repair the network between the nodes, so that the side "
+                + "that has lost learns of its fence"
+        case .backups(let name):
+            return "\(name) has none of its former keys: run 'claviger recover --backups LOCATION', or start a node "
+                + "with a disk that has them. To go on without them, run 'claviger recover \(name) --from serving'"
+        case .base(let name, let sources):
+            return "\(name) shares no history with \(sources.map(\.phrase).listed): choose whose policies and names "
+                + "count with 'claviger recover \(name) --from \(sources.first?.description ?? "SOURCE")' or "
+                + "'--from serving'. The keys of the other side are merged"
+        case .source(let name, let source):
+            let bring = source.node.map { "start \($0) on its disk" } ?? "run 'claviger recover --backups LOCATION'"
+            return "\(source.phrase) of \(name) is not at hand: \(bring). \(Self.discard(source, of: name))"
+        case .naming(let name, let source):
+            return "\(source.phrase) has keys or secrets that \(name) lacks, and is too old to tell whether they were "
+                + "deleted: run 'claviger recover \(name) --merge \(source)'. \(Self.discard(source, of: name))"
+        case .leftover(let name, let source):
+            return "a merge has left something in \(source.phrase): 'claviger recover \(name) --merge \(source)' lists "
+                + "it, and '--take-secret PATH' takes a secret's value. \(Self.discard(source, of: name))"
+        case .brokenRemnant(let name, let node):
+            return "\(node) cannot read or write its remnant of \(name): keep its disk, and see 'claviger doctor' and "
+                + "the node's log"
+        case .laterHistory(let name, let node):
+            return "\(node) keeps a later history of \(name) than the one in service: keep its disk, and run 'claviger "
+                + "placement recover \(name) --dry-run', which says how to choose between them"
+        case .open(let name, 0):
+            return "\(name) serves only operators: check its keys and policies, then run 'claviger placement open "
+                + "\(name)'"
+        case .open(let name, let count):
+            return "\(count) lost \(count == 1 ? "write" : "writes") of \(name) may have taken access away: see "
+                + "'claviger placement open \(name) --dry-run', make the changes again, then run 'claviger placement "
+                + "open \(name)'"
+        case .shares(let name, let backup, let node, let required):
+            return "backup \(backup) needs the shares of \(required) custodians: each runs 'claviger custodian release "
+                + "\(name) --node \(node) --shares LOCATION --key FILE --out FILE'. Pass their files with --share"
+        case .approvals(let name, let detail): return "the approvers of \(name) must agree: \(detail)"
+        case .copyOrOriginal(let name):
+            return "the backup of \(name) is of another federation: add --original-is-lost, which fences that "
+                + "federation's disks, or for a rehearsal --as-copy"
+        case .refusal(let step, let detail): return "cannot \(step.text): \(detail)"
+        }
+    }
+
+    private static let withoutAbsentNodes =
+        "If a machine is lost for good and the federation is new, set it up again from a topology without that node"
+
+    private static func discard(_ source: SourceName, of name: String) -> String {
+        "To give it up for good, run 'claviger recover \(name) --discard \(source)'"
+    }
+}

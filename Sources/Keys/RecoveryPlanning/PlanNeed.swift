@@ -1,0 +1,95 @@
+package import KeyModel
+
+/// What a plan waits for, and only a person can give.
+package enum PlanNeed: Hashable, Sendable {
+    /// `neededBy` are the groups that cannot work without the node.
+    case startNode(String, neededBy: [String])
+    /// The node runs on a disk that cannot rejoin.
+    case salvage(node: String)
+    /// The node's program would erase what it should keep as a remnant.
+    case upgradeNode(String)
+    case upgrade(String, absent: [String])
+    /// No node has a directory that could go on.
+    case setUp(absent: [String])
+    case setClock(node: String)
+    /// The group has two leaders. Nil stands for the directory.
+    case network(String?)
+    /// The placement has no data, and no source of it is known.
+    case backups(String)
+    /// The placement serves, and shares no history with these sources.
+    case base(String, among: [SourceName])
+    /// A source is on record or was named, and is not at hand.
+    case source(String, SourceName)
+    /// A source that marks cannot judge has something that the placement lacks.
+    case naming(String, SourceName)
+    case leftover(String, SourceName)
+    case brokenRemnant(String, node: String)
+    /// Below feature level `markedHistories`, the node keeps a later history than the one in service.
+    case laterHistory(String, node: String)
+    case open(String, warnings: UInt64)
+
+    /// This and what follows show when a step is tried.
+    case shares(String, backup: String, node: String, required: Int)
+    /// `detail` is the node's own sentence.
+    case approvals(String, detail: String)
+    case copyOrOriginal(String)
+    /// A node has refused the step, for a reason that does not pass by itself.
+    case refusal(PlanStep, detail: String)
+
+    /// Names the kind of need for programs.
+    package var kind: String {
+        switch self {
+        case .startNode: "start-node"
+        case .salvage: "salvage"
+        case .upgradeNode: "upgrade-node"
+        case .upgrade: "upgrade"
+        case .setUp: "set-up"
+        case .setClock: "set-clock"
+        case .network: "network"
+        case .backups: "backups"
+        case .base: "base"
+        case .source: "source"
+        case .naming: "naming"
+        case .leftover: "leftover"
+        case .brokenRemnant: "broken-remnant"
+        case .laterHistory: "later-history"
+        case .open: "open"
+        case .shares: "shares"
+        case .approvals: "approvals"
+        case .copyOrOriginal: "copy-or-original"
+        case .refusal: "refusal"
+        }
+    }
+
+    package var placement: String? {
+        switch self {
+        case .startNode, .salvage, .upgradeNode, .setUp, .setClock: nil
+        case .network(let name): name
+        case .refusal(let step, _): step.placement
+        case .upgrade(let name, _), .backups(let name), .base(let name, _), .source(let name, _), .naming(let name, _),
+            .leftover(let name, _), .brokenRemnant(let name, _), .laterHistory(let name, _), .open(let name, _),
+            .shares(let name, _, _, _), .approvals(let name, _), .copyOrOriginal(let name):
+            name
+        }
+    }
+
+    /// The node that the person has to see to, or to release shares to.
+    package var node: String? {
+        switch self {
+        case .startNode(let node, _), .salvage(let node), .upgradeNode(let node), .setClock(let node),
+            .brokenRemnant(_, let node), .laterHistory(_, let node), .shares(_, _, let node, _):
+            node
+        case .refusal(let step, _): step.node
+        default: nil
+        }
+    }
+
+    package var sources: [SourceName] {
+        switch self {
+        case .base(_, let sources): sources
+        case .source(_, let source), .naming(_, let source), .leftover(_, let source): [source]
+        case .shares(_, let backup, _, _): [SourceName(backup: backup)]
+        default: []
+        }
+    }
+}
