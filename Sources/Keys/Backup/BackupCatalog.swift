@@ -47,9 +47,23 @@ package struct BackupCatalog: Sendable {
     /// Zero if no backup counts a restore.
     package var highestGeneration: UInt64 { backups.compactMap(\.generation).max() ?? 0 }
 
-    /// Without other federations' backups. Nothing says whose a damaged manifest is, so those stay.
-    package func of(cluster: String) -> BackupCatalog {
-        BackupCatalog(backups.filter { $0.cluster == cluster }, damaged: damaged)
+    /// Without the other backups. Nothing says what a damaged manifest is, so those stay.
+    package func filter(_ isKept: (BackupSummary) -> Bool) -> BackupCatalog {
+        BackupCatalog(backups.filter(isKept), damaged: damaged)
+    }
+
+    /// Without other federations' backups, and without those of copies.
+    package func of(cluster: String) -> BackupCatalog { made(by: BackupOwner(cluster: cluster)) }
+
+    /// The backups that the federation continues and prunes.
+    package func made(by owner: BackupOwner) -> BackupCatalog { filter { $0.owner == owner } }
+
+    /// The backups that the federation may restore or merge unasked.
+    package func readable(by reader: BackupOwner) -> BackupCatalog { filter { reader.reads($0.owner) } }
+
+    /// For a reader that is no federation: the backups of copies count only where there are no others.
+    package var withoutCopies: BackupCatalog {
+        backups.allSatisfy { $0.owner == backups.first?.owner } ? self : filter { $0.owner.copy == nil }
     }
 
     /// With the knowledge that no restore lies between some backups, whether they have a generation or not. Where none
@@ -98,7 +112,7 @@ package struct BackupCatalog: Sendable {
     /// The names of the same federation's backups that are later than this one, or may be. The oldest is first.
     package func ids(after id: String) -> [String] {
         guard let backup = backups.first(where: { $0.id == id }) else { return [] }
-        let later = backups.filter { $0.id != id && $0.cluster == backup.cluster && $0.order(to: backup) != .earlier }
+        let later = backups.filter { $0.id != id && $0.owner == backup.owner && $0.order(to: backup) != .earlier }
         return later.map(\.id) + damaged.filter { $0.mayFollow(backup) }.map(\.id)
     }
 

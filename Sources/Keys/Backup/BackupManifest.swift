@@ -51,6 +51,8 @@ package struct BackupManifest: Codable, Hashable, Sendable {
     package var founding: String?
     /// The last marks of the placement's trail. In format 3 only.
     private var marks: TrailText?
+    /// The mark of the federation, if it was restored as a copy. In format 3 only.
+    package var copy: UInt64?
 
     /// The last marks, and with them the backup's end. Nil below format 3.
     package var trail: Trail? {
@@ -59,6 +61,11 @@ package struct BackupManifest: Codable, Hashable, Sendable {
     }
 
     package init() {}
+
+    /// The feature level that a restore needs at least. Backups of format 1 say nothing of it.
+    package var featureLevel: UInt32 {
+        format >= 3 ? FeatureLevel.markedHistories : format == 2 ? FeatureLevel.safeRestores : FeatureLevel.first
+    }
 
     /// The backup's name, as `20261225T221500123Z`. It says nothing of the order of backups.
     package var id: String { Self.id(at: time) }
@@ -96,6 +103,7 @@ package struct BackupManifest: Codable, Hashable, Sendable {
 
     private var fitsFormat: Bool {
         guard (format == 3) == (trail != nil), (marks == nil) == (trail == nil) else { return false }
+        guard copy == nil || format == 3 && copy != 0 else { return false }
         guard format >= 2 else {
             return generation == nil && federationChunks == nil && sharesLocation == nil && founding == nil
         }

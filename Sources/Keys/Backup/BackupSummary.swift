@@ -1,4 +1,5 @@
 import FoundationEssentials
+package import KeyModel
 
 /// What places a backup in its placement's history. It is a manifest without the list of chunks, so that many
 /// thousands fit into memory.
@@ -7,7 +8,7 @@ package struct BackupSummary: Hashable, Sendable {
     package enum Order: Sendable { case earlier, later, unknown }
 
     package let id: String
-    package let cluster: String
+    package let owner: BackupOwner
     package let group: UInt64
     /// Nil for format 1, unless a catalog has taken it from another backup of the same epoch.
     package internal(set) var generation: UInt64?
@@ -18,10 +19,13 @@ package struct BackupSummary: Hashable, Sendable {
     package let keys: Int
     package let founding: String?
     package let epochs: [BackupManifest.Epoch]
+    package let featureLevel: UInt32
+    /// The last marks, or only the very last one. Nil below format 3.
+    package private(set) var trail: Trail?
 
     package init(_ manifest: BackupManifest) {
         id = manifest.id
-        cluster = manifest.cluster
+        owner = BackupOwner(cluster: manifest.cluster, copy: manifest.copy)
         group = manifest.group
         generation = manifest.generation
         term = manifest.term
@@ -30,7 +34,14 @@ package struct BackupSummary: Hashable, Sendable {
         keys = manifest.keys
         founding = manifest.founding
         epochs = manifest.epochs
+        featureLevel = manifest.featureLevel
+        trail = manifest.trail
     }
+
+    package var cluster: String { owner.cluster }
+
+    /// Saves memory where a later backup that ends under the same mark has the others.
+    package mutating func dropEarlierMarks() { trail = trail?.suffix(1) }
 
     /// What a damaged manifest still claims, if its first line can be read. It may only ever be a reason to refuse.
     package init?(salvaging file: [UInt8]) {

@@ -62,6 +62,8 @@ package struct DirectoryCommand: Hashable, Sendable {
         case restorePolicy(Policy, backup: String, isLast: Bool)
         /// Assigns the voters and the non-voters in one step. From feature level `nonVoters` on.
         case setGroupHolders(id: UInt64, voters: [UInt64], nonVoters: [UInt64])
+        /// From feature level `markedHistories` on.
+        case succession(SuccessionCommand)
     }
 }
 

@@ -128,6 +128,8 @@ extension DirectoryStateMachine {
         guard groups.map(\.id) == (id == 0 ? [] : [id]) else {
             throw Refusal(.placementHasAnotherGroup, .placement(name))
         }
+        // A later placement of this name is a new one, and awaits nothing.
+        _ = apply(.forgoRestore(name), in: &table)
         if groups.isEmpty { table.removePlacement(name) }
         for var group in groups where !group.replicas.isEmpty {
             try beginChange(of: &group, to: [])

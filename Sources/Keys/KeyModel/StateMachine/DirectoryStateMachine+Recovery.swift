@@ -153,7 +153,9 @@ extension DirectoryStateMachine {
         var next = record
         next.revocations = try record.revocations(adding: revocations)
         var known = Set(record.lostStores + table.nodes().map(\.storeID))
-        next.lostStores += lostStores.filter { $0.count == 16 && known.insert($0).inserted }
+        // The disks of a copy's original may still be in use.
+        let turnedAway = record.succession.isCopy ? [] : lostStores
+        next.lostStores += turnedAway.filter { $0.count == 16 && known.insert($0).inserted }
         next.lostStores = next.lostStores.suffix(maximumLostStores)
         table.setCluster(next)
         return .accepted

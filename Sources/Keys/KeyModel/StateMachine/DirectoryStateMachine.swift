@@ -80,6 +80,7 @@ package enum DirectoryStateMachine {
             return try restore(revocations: revocations, lostStores: stores, record: record, in: &table)
         case .restorePolicy(let policy, let backup, let isLast):
             return try restore(policy, of: backup, isLast: isLast, record: record, in: &table)
+        case .succession(let change): return apply(change, in: &table)
         }
     }
 
@@ -203,6 +204,7 @@ extension DirectoryCommand.Body {
             FeatureLevel.reconfiguration
         case .claimGroup, .adoptGroup, .restoreFederation, .restorePolicy: FeatureLevel.safeRestores
         case .setGroupHolders: FeatureLevel.nonVoters
+        case .succession: FeatureLevel.markedHistories
         default: nil
         }
     }

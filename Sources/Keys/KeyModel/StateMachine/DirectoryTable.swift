@@ -67,6 +67,7 @@ package struct ClusterRecord: Hashable, Sendable {
     /// The trail without the writes of its head. This and what follows from feature level `markedHistories` on.
     package var earlierMarks = Trail()
     package var trailHead: TrailHead?
+    package var succession = Succession()
 
     package init(
         cluster: [UInt8], operators: [String], nextGroup: UInt64 = 2, clock: Int64,

@@ -13,6 +13,8 @@ package struct FederationImage: Hashable, Sendable {
     package var topology = ""
     /// The directory's, which tells the writes that the image has. Empty below feature level `markedHistories`.
     package var trail = Trail()
+    /// Zero below that level.
+    package var firstLineage: UInt64 = 0
 
     package init(_ state: DirectoryState, topology: String) {
         lineage = state.cluster?.lineage ?? 0
@@ -21,6 +23,14 @@ package struct FederationImage: Hashable, Sendable {
         stores = (state.cluster?.lostStores ?? []) + state.nodes.map(\.storeID).filter { !$0.isEmpty }
         self.topology = topology
         trail = state.cluster?.trail ?? Trail()
+        if let cluster = state.cluster, cluster.featureLevel >= FeatureLevel.markedHistories {
+            firstLineage = cluster.firstLineage
+        }
+    }
+
+    /// Whether the image is of this very directory, and not of one that was set up apart from it under the same ID.
+    package func isOf(_ cluster: ClusterRecord) -> Bool {
+        firstLineage == 0 ? cluster.hasHad(lineage: lineage) : firstLineage == cluster.firstLineage
     }
 }
 
@@ -32,6 +42,7 @@ extension FederationImage: StoredRow {
         stores = proto.stores.map { [UInt8]($0) }
         topology = proto.topology
         trail = try Trail(proto.trail)
+        firstLineage = proto.firstLineage
     }
 
     package var proto: ProtoFederationImageRow {
@@ -42,6 +53,7 @@ extension FederationImage: StoredRow {
         row.stores = stores.map { Data($0) }
         row.topology = topology
         if trail != Trail() { row.trail = trail.proto }
+        row.firstLineage = firstLineage
         return row
     }
 }

@@ -103,6 +103,7 @@ extension ClusterRecord: StoredRow {
         restoringPolicies = proto.restoringPolicies
         earlierMarks = try Trail(proto.earlierMarks)
         if proto.hasTrailHead { trailHead = try TrailHead(proto.trailHead) }
+        succession = try Succession(proto.succession)
     }
 
     package var proto: ProtoClusterRow {
@@ -120,6 +121,7 @@ extension ClusterRecord: StoredRow {
         row.restoringPolicies = restoringPolicies
         if earlierMarks != Trail() { row.earlierMarks = earlierMarks.proto }
         if let trailHead { row.trailHead = trailHead.proto }
+        if succession != Succession() { row.succession = succession.proto }
         // The first level is not written: programs that know no other read these rows too.
         if featureLevel != FeatureLevel.first { row.featureLevel = featureLevel }
         return row

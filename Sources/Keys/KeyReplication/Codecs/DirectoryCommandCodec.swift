@@ -65,6 +65,8 @@ extension DirectoryCommand.Body {
         case .adoptGroup(let row): self = .adoptGroup(try GroupAdoption(row))
         case .setGroupHolders(let row):
             self = .setGroupHolders(id: row.id, voters: row.voters, nonVoters: row.nonVoters)
+        case .noteRestore(let row): self = .succession(try SuccessionCommand(row))
+        case .forgoRestore(let name): self = .succession(.forgoRestore(try legal(name, PlacementName.init(_:))))
         }
     }
 
@@ -143,6 +145,7 @@ extension DirectoryCommand.Body {
             row.last = isLast
             return .restorePolicy(row)
         case .adoptGroup(let adoption): return .adoptGroup(adoption.proto)
+        case .succession(let change): return change.proto
         case .setGroupHolders(let id, let voters, let nonVoters):
             var row = ProtoDirectoryCommandRow.SetGroupHolders()
             row.id = id

@@ -3145,6 +3145,9 @@ package nonisolated struct ProtoFederationImageRow: Sendable {
   /// Clears the value of `trail`. Subsequent reads from it will return its default value.
   package mutating func clearTrail() {self._trail = nil}
 
+  /// likewise
+  package var firstLineage: UInt64 = 0
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -3372,11 +3375,38 @@ package nonisolated struct ProtoClusterRow: @unchecked Sendable {
   /// Clears the value of `trailHead`. Subsequent reads from it will return its default value.
   package mutating func clearTrailHead() {_uniqueStorage()._trailHead = nil}
 
+  package var succession: ProtoSuccessionRow {
+    get {_storage._succession ?? ProtoSuccessionRow()}
+    set {_uniqueStorage()._succession = newValue}
+  }
+  /// Returns true if `succession` has been explicitly set.
+  package var hasSuccession: Bool {_storage._succession != nil}
+  /// Clears the value of `succession`. Subsequent reads from it will return its default value.
+  package mutating func clearSuccession() {_uniqueStorage()._succession = nil}
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
 
   fileprivate var _storage = _StorageClass.defaultInstance
+}
+
+package nonisolated struct ProtoSuccessionRow: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var isCopy: Bool = false
+
+  package var isBegun: Bool = false
+
+  package var unrestored: [String] = []
+
+  package var awaited: [String] = []
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
 }
 
 package nonisolated struct ProtoDirectoryCommandRow: @unchecked Sendable {
@@ -3609,6 +3639,23 @@ package nonisolated struct ProtoDirectoryCommandRow: @unchecked Sendable {
     set {_uniqueStorage()._body = .adoptGroup(newValue)}
   }
 
+  /// From feature level 6 on.
+  package var noteRestore: ProtoDirectoryCommandRow.NoteRestore {
+    get {
+      if case .noteRestore(let v)? = _storage._body {return v}
+      return ProtoDirectoryCommandRow.NoteRestore()
+    }
+    set {_uniqueStorage()._body = .noteRestore(newValue)}
+  }
+
+  package var forgoRestore: String {
+    get {
+      if case .forgoRestore(let v)? = _storage._body {return v}
+      return String()
+    }
+    set {_uniqueStorage()._body = .forgoRestore(newValue)}
+  }
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package nonisolated enum OneOf_Body: Equatable, Sendable {
@@ -3641,6 +3688,9 @@ package nonisolated struct ProtoDirectoryCommandRow: @unchecked Sendable {
     case restorePolicy(ProtoDirectoryCommandRow.RestorePolicy)
     case setGroupHolders(ProtoDirectoryCommandRow.SetGroupHolders)
     case adoptGroup(ProtoDirectoryCommandRow.AdoptGroup)
+    /// From feature level 6 on.
+    case noteRestore(ProtoDirectoryCommandRow.NoteRestore)
+    case forgoRestore(String)
 
   }
 
@@ -3929,6 +3979,22 @@ package nonisolated struct ProtoDirectoryCommandRow: @unchecked Sendable {
     package init() {}
 
     fileprivate var _policy: ProtoPolicyRow? = nil
+  }
+
+  package nonisolated struct NoteRestore: Sendable {
+    // SwiftProtobuf.Message conformance is added in an extension below. See the
+    // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+    // methods supported on all messages.
+
+    package var placement: String = String()
+
+    package var beside: [String] = []
+
+    package var asCopy: Bool = false
+
+    package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+    package init() {}
   }
 
   package nonisolated struct SetOperators: Sendable {
@@ -9197,7 +9263,7 @@ nonisolated extension ProtoRestoreStepRow: SwiftProtobuf.Message, SwiftProtobuf.
 
 nonisolated extension ProtoFederationImageRow: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".FederationImageRow"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}lineage\0\u{1}revocations\0\u{1}policies\0\u{1}stores\0\u{1}topology\0\u{1}trail\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}lineage\0\u{1}revocations\0\u{1}policies\0\u{1}stores\0\u{1}topology\0\u{1}trail\0\u{3}first_lineage\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -9211,6 +9277,7 @@ nonisolated extension ProtoFederationImageRow: SwiftProtobuf.Message, SwiftProto
       case 4: try { try decoder.decodeRepeatedBytesField(value: &self.stores) }()
       case 5: try { try decoder.decodeSingularStringField(value: &self.topology) }()
       case 6: try { try decoder.decodeSingularMessageField(value: &self._trail) }()
+      case 7: try { try decoder.decodeSingularUInt64Field(value: &self.firstLineage) }()
       default: break
       }
     }
@@ -9239,6 +9306,9 @@ nonisolated extension ProtoFederationImageRow: SwiftProtobuf.Message, SwiftProto
     try { if let v = self._trail {
       try visitor.visitSingularMessageField(value: v, fieldNumber: 6)
     } }()
+    if self.firstLineage != 0 {
+      try visitor.visitSingularUInt64Field(value: self.firstLineage, fieldNumber: 7)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -9249,6 +9319,7 @@ nonisolated extension ProtoFederationImageRow: SwiftProtobuf.Message, SwiftProto
     if lhs.stores != rhs.stores {return false}
     if lhs.topology != rhs.topology {return false}
     if lhs._trail != rhs._trail {return false}
+    if lhs.firstLineage != rhs.firstLineage {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -9525,7 +9596,7 @@ nonisolated extension ProtoRevocationRow: SwiftProtobuf.Message, SwiftProtobuf._
 
 nonisolated extension ProtoClusterRow: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".ClusterRow"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}cluster\0\u{1}operators\0\u{3}next_group\0\u{1}clock\0\u{3}feature_level\0\u{1}voters\0\u{2}\"revocations\0\u{1}lineage\0\u{3}lost_stores\0\u{3}restoring_policies\0\u{3}first_lineage\0\u{1}recoveries\0\u{4}\u{5}earlier_marks\0\u{3}trail_head\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}cluster\0\u{1}operators\0\u{3}next_group\0\u{1}clock\0\u{3}feature_level\0\u{1}voters\0\u{2}\"revocations\0\u{1}lineage\0\u{3}lost_stores\0\u{3}restoring_policies\0\u{3}first_lineage\0\u{1}recoveries\0\u{4}\u{5}earlier_marks\0\u{3}trail_head\0\u{1}succession\0")
 
   fileprivate class _StorageClass {
     var _cluster: Data = Data()
@@ -9542,6 +9613,7 @@ nonisolated extension ProtoClusterRow: SwiftProtobuf.Message, SwiftProtobuf._Mes
     var _recoveries: [UInt64] = []
     var _earlierMarks: ProtoTrailRow? = nil
     var _trailHead: ProtoMarkRow? = nil
+    var _succession: ProtoSuccessionRow? = nil
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -9566,6 +9638,7 @@ nonisolated extension ProtoClusterRow: SwiftProtobuf.Message, SwiftProtobuf._Mes
       _recoveries = source._recoveries
       _earlierMarks = source._earlierMarks
       _trailHead = source._trailHead
+      _succession = source._succession
     }
   }
 
@@ -9598,6 +9671,7 @@ nonisolated extension ProtoClusterRow: SwiftProtobuf.Message, SwiftProtobuf._Mes
         case 45: try { try decoder.decodeRepeatedUInt64Field(value: &_storage._recoveries) }()
         case 50: try { try decoder.decodeSingularMessageField(value: &_storage._earlierMarks) }()
         case 51: try { try decoder.decodeSingularMessageField(value: &_storage._trailHead) }()
+        case 52: try { try decoder.decodeSingularMessageField(value: &_storage._succession) }()
         default: break
         }
       }
@@ -9652,6 +9726,9 @@ nonisolated extension ProtoClusterRow: SwiftProtobuf.Message, SwiftProtobuf._Mes
       try { if let v = _storage._trailHead {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 51)
       } }()
+      try { if let v = _storage._succession {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 52)
+      } }()
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -9675,6 +9752,7 @@ nonisolated extension ProtoClusterRow: SwiftProtobuf.Message, SwiftProtobuf._Mes
         if _storage._recoveries != rhs_storage._recoveries {return false}
         if _storage._earlierMarks != rhs_storage._earlierMarks {return false}
         if _storage._trailHead != rhs_storage._trailHead {return false}
+        if _storage._succession != rhs_storage._succession {return false}
         return true
       }
       if !storagesAreEqual {return false}
@@ -9684,9 +9762,54 @@ nonisolated extension ProtoClusterRow: SwiftProtobuf.Message, SwiftProtobuf._Mes
   }
 }
 
+nonisolated extension ProtoSuccessionRow: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".SuccessionRow"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}is_copy\0\u{3}is_begun\0\u{1}unrestored\0\u{1}awaited\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularBoolField(value: &self.isCopy) }()
+      case 2: try { try decoder.decodeSingularBoolField(value: &self.isBegun) }()
+      case 3: try { try decoder.decodeRepeatedStringField(value: &self.unrestored) }()
+      case 4: try { try decoder.decodeRepeatedStringField(value: &self.awaited) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if self.isCopy != false {
+      try visitor.visitSingularBoolField(value: self.isCopy, fieldNumber: 1)
+    }
+    if self.isBegun != false {
+      try visitor.visitSingularBoolField(value: self.isBegun, fieldNumber: 2)
+    }
+    if !self.unrestored.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.unrestored, fieldNumber: 3)
+    }
+    if !self.awaited.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.awaited, fieldNumber: 4)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: ProtoSuccessionRow, rhs: ProtoSuccessionRow) -> Bool {
+    if lhs.isCopy != rhs.isCopy {return false}
+    if lhs.isBegun != rhs.isBegun {return false}
+    if lhs.unrestored != rhs.unrestored {return false}
+    if lhs.awaited != rhs.awaited {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
 nonisolated extension ProtoDirectoryCommandRow: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".DirectoryCommandRow"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}header\0\u{1}bootstrap\0\u{3}register_node\0\u{3}renew_node\0\u{3}put_region\0\u{3}put_placement\0\u{3}put_group\0\u{3}set_group_replicas\0\u{3}remove_node\0\u{3}raise_feature_level\0\u{3}set_operators\0\u{3}put_policy\0\u{3}delete_policy\0\u{3}announce_node\0\u{3}assign_endpoints\0\u{3}set_voters\0\u{3}settle_group\0\u{3}confirm_wipe\0\u{3}abandon_node\0\u{3}remove_placement\0\u{2}\u{14}revoke\0\u{1}unrevoke\0\u{3}claim_group\0\u{3}restore_federation\0\u{3}restore_policy\0\u{3}set_group_holders\0\u{3}adopt_group\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}header\0\u{1}bootstrap\0\u{3}register_node\0\u{3}renew_node\0\u{3}put_region\0\u{3}put_placement\0\u{3}put_group\0\u{3}set_group_replicas\0\u{3}remove_node\0\u{3}raise_feature_level\0\u{3}set_operators\0\u{3}put_policy\0\u{3}delete_policy\0\u{3}announce_node\0\u{3}assign_endpoints\0\u{3}set_voters\0\u{3}settle_group\0\u{3}confirm_wipe\0\u{3}abandon_node\0\u{3}remove_placement\0\u{2}\u{14}revoke\0\u{1}unrevoke\0\u{3}claim_group\0\u{3}restore_federation\0\u{3}restore_policy\0\u{3}set_group_holders\0\u{3}adopt_group\0\u{4}\u{4}note_restore\0\u{3}forgo_restore\0")
 
   fileprivate class _StorageClass {
     var _header: ProtoHeaderRow? = nil
@@ -10035,6 +10158,27 @@ nonisolated extension ProtoDirectoryCommandRow: SwiftProtobuf.Message, SwiftProt
             _storage._body = .adoptGroup(v)
           }
         }()
+        case 50: try {
+          var v: ProtoDirectoryCommandRow.NoteRestore?
+          var hadOneofValue = false
+          if let current = _storage._body {
+            hadOneofValue = true
+            if case .noteRestore(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._body = .noteRestore(v)
+          }
+        }()
+        case 51: try {
+          var v: String?
+          try decoder.decodeSingularStringField(value: &v)
+          if let v = v {
+            if _storage._body != nil {try decoder.handleConflictingOneOf()}
+            _storage._body = .forgoRestore(v)
+          }
+        }()
         default: break
         }
       }
@@ -10154,6 +10298,14 @@ nonisolated extension ProtoDirectoryCommandRow: SwiftProtobuf.Message, SwiftProt
       case .adoptGroup?: try {
         guard case .adoptGroup(let v)? = _storage._body else { preconditionFailure() }
         try visitor.visitSingularMessageField(value: v, fieldNumber: 46)
+      }()
+      case .noteRestore?: try {
+        guard case .noteRestore(let v)? = _storage._body else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 50)
+      }()
+      case .forgoRestore?: try {
+        guard case .forgoRestore(let v)? = _storage._body else { preconditionFailure() }
+        try visitor.visitSingularStringField(value: v, fieldNumber: 51)
       }()
       case nil: break
       }
@@ -10828,6 +10980,46 @@ nonisolated extension ProtoDirectoryCommandRow.RestorePolicy: SwiftProtobuf.Mess
     if lhs._policy != rhs._policy {return false}
     if lhs.backup != rhs.backup {return false}
     if lhs.last != rhs.last {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension ProtoDirectoryCommandRow.NoteRestore: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = ProtoDirectoryCommandRow.protoMessageName + ".NoteRestore"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}placement\0\u{1}beside\0\u{3}as_copy\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.placement) }()
+      case 2: try { try decoder.decodeRepeatedStringField(value: &self.beside) }()
+      case 3: try { try decoder.decodeSingularBoolField(value: &self.asCopy) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.placement.isEmpty {
+      try visitor.visitSingularStringField(value: self.placement, fieldNumber: 1)
+    }
+    if !self.beside.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.beside, fieldNumber: 2)
+    }
+    if self.asCopy != false {
+      try visitor.visitSingularBoolField(value: self.asCopy, fieldNumber: 3)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: ProtoDirectoryCommandRow.NoteRestore, rhs: ProtoDirectoryCommandRow.NoteRestore) -> Bool {
+    if lhs.placement != rhs.placement {return false}
+    if lhs.beside != rhs.beside {return false}
+    if lhs.asCopy != rhs.asCopy {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

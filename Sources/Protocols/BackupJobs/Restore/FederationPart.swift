@@ -13,6 +13,11 @@ package struct FederationPart: Encodable, Sendable {
     @Nullable package var topologyFile: String? = nil
     private let message: Claviger_V1_RestoredFederation
 
+    /// Whether the backup's federation was set up apart from this one. False from nodes before 0.4.
+    package var isOfOtherFederation: Bool { message.isOfOtherFederation }
+    /// Whether this federation is a copy after the restore.
+    package var isCopy: Bool { message.isCopy }
+
     private enum CodingKeys: CodingKey { case revocations, policies, installsPolicies, topologyFile }
 
     /// What is said of a backup that has no such part.

@@ -53,9 +53,12 @@ package struct RestoreTransfer {
         do {
             begun = try await call(.startRestore, request, node: node)
         } catch let error as ClientError where error.code == .unsupported {
-            guard !options.redo, !options.hold, !options.replace else { throw error }
+            guard !options.redo, !options.hold, !options.replace, !options.asCopy else { throw error }
             try await restore(file, shares: shares, node: node, isRehearsal: options.rehearsal)
             return Findings()
+        }
+        guard begun.asCopy == options.asCopy else {
+            throw CommandFailure("node \(begun.node) runs an older release, which cannot restore a copy: upgrade it")
         }
         guard !begun.session.isEmpty else { return Findings(missingApprovals: begun.missingApprovals) }
         let result = try await write(manifest, to: begun.session, at: begun.node)

@@ -5,7 +5,7 @@ package import SwiftProtobuf
 /// The methods that restore a backup, and take a placement through the stages after a restore or a recovery.
 package enum RestoreMethod: String, PlacementMethod {
     case getReleaseKey, beginRestore, writeChunk, finishRestore
-    case startRestore, describeRestore, abandonRestore, repeatChanges, finishRedo, openPlacement
+    case startRestore, describeRestore, abandonRestore, repeatChanges, finishRedo, openPlacement, forgoRestore
     case startPartialRestore, writePartialChunk
 
     package var path: String {
@@ -27,7 +27,12 @@ extension FailoverClient {
             method, request, node: node, placement: placement, mayHedge: method == .getReleaseKey, timeout: timeout)
     }
 
-    /// Calls one of the five methods that return the state of a restore.
+    /// Lets a placement go on without what the federation that this one has replaced had in it.
+    package func forgoRestore(of placement: String) async throws(ClientError) {
+        _ = try await restoreState(of: placement, .forgoRestore)
+    }
+
+    /// Calls one of the methods that return the state of a restore.
     package func restoreState(
         of placement: String, _ method: RestoreMethod = .describeRestore, attempt: UInt64 = 0, changes: [String] = [],
         timeout: TimeAmount? = nil

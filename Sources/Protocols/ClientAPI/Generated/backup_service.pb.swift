@@ -170,6 +170,9 @@ package nonisolated struct Claviger_V1_BackupSettings: Sendable {
     /// They open the newest whole backup. Set only with is_ordered_by_history.
     package var opensNewest: Bool = false
 
+    /// They open a backup that must still be merged or discarded, so they are not due.
+    package var opensSource: Bool = false
+
     package var unknownFields = SwiftProtobuf.UnknownStorage()
 
     package init() {}
@@ -197,6 +200,9 @@ package nonisolated struct Claviger_V1_BackupRetention: Sendable {
 
   /// A backup has begun within a day, and none has finished since.
   package var isBackupUnfinished: Bool = false
+
+  /// As in DescribeFederationResponse.
+  package var copyMark: UInt64 = 0
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -563,7 +569,7 @@ nonisolated extension Claviger_V1_BackupSettings.ShareReport: SwiftProtobuf.Mess
 
 nonisolated extension Claviger_V1_BackupSettings.Escrow: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = Claviger_V1_BackupSettings.protoMessageName + ".Escrow"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}epoch\0\u{3}check_value\0\u{3}last_backup\0\u{3}wipe_after\0\u{3}held_by\0\u{3}is_needed\0\u{1}reports\0\u{3}opens_newest\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}epoch\0\u{3}check_value\0\u{3}last_backup\0\u{3}wipe_after\0\u{3}held_by\0\u{3}is_needed\0\u{1}reports\0\u{3}opens_newest\0\u{3}opens_source\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -579,6 +585,7 @@ nonisolated extension Claviger_V1_BackupSettings.Escrow: SwiftProtobuf.Message, 
       case 6: try { try decoder.decodeSingularBoolField(value: &self._isNeeded) }()
       case 7: try { try decoder.decodeRepeatedMessageField(value: &self.reports) }()
       case 8: try { try decoder.decodeSingularBoolField(value: &self.opensNewest) }()
+      case 9: try { try decoder.decodeSingularBoolField(value: &self.opensSource) }()
       default: break
       }
     }
@@ -613,6 +620,9 @@ nonisolated extension Claviger_V1_BackupSettings.Escrow: SwiftProtobuf.Message, 
     if self.opensNewest != false {
       try visitor.visitSingularBoolField(value: self.opensNewest, fieldNumber: 8)
     }
+    if self.opensSource != false {
+      try visitor.visitSingularBoolField(value: self.opensSource, fieldNumber: 9)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -625,6 +635,7 @@ nonisolated extension Claviger_V1_BackupSettings.Escrow: SwiftProtobuf.Message, 
     if lhs._isNeeded != rhs._isNeeded {return false}
     if lhs.reports != rhs.reports {return false}
     if lhs.opensNewest != rhs.opensNewest {return false}
+    if lhs.opensSource != rhs.opensSource {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -632,7 +643,7 @@ nonisolated extension Claviger_V1_BackupSettings.Escrow: SwiftProtobuf.Message, 
 
 nonisolated extension Claviger_V1_BackupRetention: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".BackupRetention"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}cluster_id\0\u{3}retention_ms\0\u{1}now\0\u{3}epoch_keys\0\u{3}is_backup_unfinished\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}cluster_id\0\u{3}retention_ms\0\u{1}now\0\u{3}epoch_keys\0\u{3}is_backup_unfinished\0\u{3}copy_mark\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -645,6 +656,7 @@ nonisolated extension Claviger_V1_BackupRetention: SwiftProtobuf.Message, SwiftP
       case 3: try { try decoder.decodeSingularInt64Field(value: &self.now) }()
       case 4: try { try decoder.decodeRepeatedBytesField(value: &self.epochKeys) }()
       case 5: try { try decoder.decodeSingularBoolField(value: &self.isBackupUnfinished) }()
+      case 6: try { try decoder.decodeSingularUInt64Field(value: &self.copyMark) }()
       default: break
       }
     }
@@ -666,6 +678,9 @@ nonisolated extension Claviger_V1_BackupRetention: SwiftProtobuf.Message, SwiftP
     if self.isBackupUnfinished != false {
       try visitor.visitSingularBoolField(value: self.isBackupUnfinished, fieldNumber: 5)
     }
+    if self.copyMark != 0 {
+      try visitor.visitSingularUInt64Field(value: self.copyMark, fieldNumber: 6)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -675,6 +690,7 @@ nonisolated extension Claviger_V1_BackupRetention: SwiftProtobuf.Message, SwiftP
     if lhs.now != rhs.now {return false}
     if lhs.epochKeys != rhs.epochKeys {return false}
     if lhs.isBackupUnfinished != rhs.isBackupUnfinished {return false}
+    if lhs.copyMark != rhs.copyMark {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

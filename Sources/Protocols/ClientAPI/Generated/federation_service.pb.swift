@@ -395,6 +395,9 @@ package nonisolated struct Claviger_V1_DescribeFederationResponse: Sendable {
 
   package var clusterID: String = String()
 
+  /// What marks the backups of a federation that was restored as a copy. Zero for every other federation.
+  package var copyMark: UInt64 = 0
+
   package var regions: [Claviger_V1_Region] = []
 
   package var nodes: [Claviger_V1_Node] = []
@@ -1504,7 +1507,7 @@ nonisolated extension Claviger_V1_Group: SwiftProtobuf.Message, SwiftProtobuf._M
 
 nonisolated extension Claviger_V1_DescribeFederationResponse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".DescribeFederationResponse"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}cluster_id\0\u{1}regions\0\u{1}nodes\0\u{1}placements\0\u{1}groups\0\u{3}answered_by\0\u{1}lineage\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}cluster_id\0\u{1}regions\0\u{1}nodes\0\u{1}placements\0\u{1}groups\0\u{3}answered_by\0\u{1}lineage\0\u{4}\u{2}copy_mark\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1519,6 +1522,7 @@ nonisolated extension Claviger_V1_DescribeFederationResponse: SwiftProtobuf.Mess
       case 5: try { try decoder.decodeRepeatedMessageField(value: &self.groups) }()
       case 6: try { try decoder.decodeSingularStringField(value: &self.answeredBy) }()
       case 7: try { try decoder.decodeSingularUInt64Field(value: &self.lineage) }()
+      case 9: try { try decoder.decodeSingularUInt64Field(value: &self.copyMark) }()
       default: break
       }
     }
@@ -1546,11 +1550,15 @@ nonisolated extension Claviger_V1_DescribeFederationResponse: SwiftProtobuf.Mess
     if self.lineage != 0 {
       try visitor.visitSingularUInt64Field(value: self.lineage, fieldNumber: 7)
     }
+    if self.copyMark != 0 {
+      try visitor.visitSingularUInt64Field(value: self.copyMark, fieldNumber: 9)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   package static func ==(lhs: Claviger_V1_DescribeFederationResponse, rhs: Claviger_V1_DescribeFederationResponse) -> Bool {
     if lhs.clusterID != rhs.clusterID {return false}
+    if lhs.copyMark != rhs.copyMark {return false}
     if lhs.regions != rhs.regions {return false}
     if lhs.nodes != rhs.nodes {return false}
     if lhs.placements != rhs.placements {return false}

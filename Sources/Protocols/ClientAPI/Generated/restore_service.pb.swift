@@ -143,6 +143,12 @@ package nonisolated struct Claviger_V1_RestoredFederation: Sendable {
   /// The text of a topology file. No restore applies it.
   package var topology: String = String()
 
+  /// Whether the backup's federation was set up apart from this one, under the same ID.
+  package var isOfOtherFederation: Bool = false
+
+  /// Whether this federation is a copy after the restore, which then fences no disk.
+  package var isCopy: Bool = false
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package nonisolated struct Policy: Sendable {
@@ -197,6 +203,9 @@ package nonisolated struct Claviger_V1_StartRestoreRequest: Sendable {
   /// StartPartialRestore: changes as for RepeatChanges, at most 256 KiB. They are made to what the restore adds.
   package var changes: [String] = []
 
+  /// StartRestore: this federation is a copy of the backup's, which may still run. Needs feature level 6.
+  package var asCopy: Bool = false
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -214,6 +223,9 @@ package nonisolated struct Claviger_V1_StartRestoreResponse: Sendable {
 
   /// Of a rehearsal: how many approvers the real run would wait for.
   package var missingApprovals: UInt32 = 0
+
+  /// Repeats as_copy. Nodes before 0.4 ignore that field, so a caller must not go on without this one.
+  package var asCopy: Bool = false
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -566,7 +578,7 @@ nonisolated extension Claviger_V1_RestoredProtections: SwiftProtobuf.Message, Sw
 
 nonisolated extension Claviger_V1_RestoredFederation: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".RestoredFederation"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}revocations\0\u{1}policies\0\u{3}installs_policies\0\u{1}topology\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}revocations\0\u{1}policies\0\u{3}installs_policies\0\u{1}topology\0\u{3}is_of_other_federation\0\u{3}is_copy\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -578,6 +590,8 @@ nonisolated extension Claviger_V1_RestoredFederation: SwiftProtobuf.Message, Swi
       case 2: try { try decoder.decodeRepeatedMessageField(value: &self.policies) }()
       case 3: try { try decoder.decodeSingularBoolField(value: &self.installsPolicies) }()
       case 4: try { try decoder.decodeSingularStringField(value: &self.topology) }()
+      case 5: try { try decoder.decodeSingularBoolField(value: &self.isOfOtherFederation) }()
+      case 6: try { try decoder.decodeSingularBoolField(value: &self.isCopy) }()
       default: break
       }
     }
@@ -596,6 +610,12 @@ nonisolated extension Claviger_V1_RestoredFederation: SwiftProtobuf.Message, Swi
     if !self.topology.isEmpty {
       try visitor.visitSingularStringField(value: self.topology, fieldNumber: 4)
     }
+    if self.isOfOtherFederation != false {
+      try visitor.visitSingularBoolField(value: self.isOfOtherFederation, fieldNumber: 5)
+    }
+    if self.isCopy != false {
+      try visitor.visitSingularBoolField(value: self.isCopy, fieldNumber: 6)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -604,6 +624,8 @@ nonisolated extension Claviger_V1_RestoredFederation: SwiftProtobuf.Message, Swi
     if lhs.policies != rhs.policies {return false}
     if lhs.installsPolicies != rhs.installsPolicies {return false}
     if lhs.topology != rhs.topology {return false}
+    if lhs.isOfOtherFederation != rhs.isOfOtherFederation {return false}
+    if lhs.isCopy != rhs.isCopy {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -646,7 +668,7 @@ nonisolated extension Claviger_V1_RestoredFederation.Policy: SwiftProtobuf.Messa
 
 nonisolated extension Claviger_V1_StartRestoreRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".StartRestoreRequest"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}manifest\0\u{1}shares\0\u{1}rehearsal\0\u{1}redo\0\u{1}hold\0\u{1}replace\0\u{1}generation\0\u{1}tenant\0\u{1}key\0\u{3}skip_revocations\0\u{1}changes\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}manifest\0\u{1}shares\0\u{1}rehearsal\0\u{1}redo\0\u{1}hold\0\u{1}replace\0\u{1}generation\0\u{1}tenant\0\u{1}key\0\u{3}skip_revocations\0\u{1}changes\0\u{3}as_copy\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -665,6 +687,7 @@ nonisolated extension Claviger_V1_StartRestoreRequest: SwiftProtobuf.Message, Sw
       case 9: try { try decoder.decodeSingularStringField(value: &self.key) }()
       case 10: try { try decoder.decodeRepeatedStringField(value: &self.skipRevocations) }()
       case 11: try { try decoder.decodeRepeatedStringField(value: &self.changes) }()
+      case 12: try { try decoder.decodeSingularBoolField(value: &self.asCopy) }()
       default: break
       }
     }
@@ -704,6 +727,9 @@ nonisolated extension Claviger_V1_StartRestoreRequest: SwiftProtobuf.Message, Sw
     if !self.changes.isEmpty {
       try visitor.visitRepeatedStringField(value: self.changes, fieldNumber: 11)
     }
+    if self.asCopy != false {
+      try visitor.visitSingularBoolField(value: self.asCopy, fieldNumber: 12)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -719,6 +745,7 @@ nonisolated extension Claviger_V1_StartRestoreRequest: SwiftProtobuf.Message, Sw
     if lhs.key != rhs.key {return false}
     if lhs.skipRevocations != rhs.skipRevocations {return false}
     if lhs.changes != rhs.changes {return false}
+    if lhs.asCopy != rhs.asCopy {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -726,7 +753,7 @@ nonisolated extension Claviger_V1_StartRestoreRequest: SwiftProtobuf.Message, Sw
 
 nonisolated extension Claviger_V1_StartRestoreResponse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".StartRestoreResponse"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}session\0\u{1}node\0\u{3}missing_approvals\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}session\0\u{1}node\0\u{3}missing_approvals\0\u{4}\u{9}as_copy\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -737,6 +764,7 @@ nonisolated extension Claviger_V1_StartRestoreResponse: SwiftProtobuf.Message, S
       case 1: try { try decoder.decodeSingularBytesField(value: &self.session) }()
       case 2: try { try decoder.decodeSingularStringField(value: &self.node) }()
       case 3: try { try decoder.decodeSingularUInt32Field(value: &self.missingApprovals) }()
+      case 12: try { try decoder.decodeSingularBoolField(value: &self.asCopy) }()
       default: break
       }
     }
@@ -752,6 +780,9 @@ nonisolated extension Claviger_V1_StartRestoreResponse: SwiftProtobuf.Message, S
     if self.missingApprovals != 0 {
       try visitor.visitSingularUInt32Field(value: self.missingApprovals, fieldNumber: 3)
     }
+    if self.asCopy != false {
+      try visitor.visitSingularBoolField(value: self.asCopy, fieldNumber: 12)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -759,6 +790,7 @@ nonisolated extension Claviger_V1_StartRestoreResponse: SwiftProtobuf.Message, S
     if lhs.session != rhs.session {return false}
     if lhs.node != rhs.node {return false}
     if lhs.missingApprovals != rhs.missingApprovals {return false}
+    if lhs.asCopy != rhs.asCopy {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -136,6 +136,7 @@ extension BackupStatus {
         message.wipeAfter = escrow.wipeAfter
         message.heldBy = held.map(\.custodian)
         message.isNeeded = isNeeded(escrow)
+        message.opensSource = opensSource(escrow)
         message.opensNewest = newest?.epochKeys.contains(escrow.checkValue) ?? false
         message.reports = held.filter { $0.checkedAt > 0 }.map { share in
             .with {
@@ -156,6 +157,7 @@ extension BackupRetention {
         message.now = now
         message.epochKeys = epochKeys.map { Data($0) }
         message.isBackupUnfinished = hasUnfinishedBackup
+        message.copyMark = copyMark ?? 0
         return message
     }
 }

@@ -117,6 +117,7 @@ package struct FederationHandler: NativeHandler {
         let groups = await federation.groups()
         var reply = Claviger_V1_DescribeFederationResponse()
         reply.clusterID = Hexadecimal.encode(state.cluster?.cluster ?? [])
+        reply.copyMark = state.cluster?.copyMark ?? 0
         reply.answeredBy = federation.core.node
         reply.lineage = state.cluster?.lineage ?? 0
         reply.regions = state.regions.map { region in
@@ -145,6 +146,7 @@ package struct FederationHandler: NativeHandler {
             message.survive = placement.survive.rawValue
             message.preferredRegion = placement.leaderPreference.first ?? ""
             message.maximumStalenessMilliseconds = UInt64(max(0, placement.maxStaleness))
+            message.awaitsRestore = state.cluster?.succession.awaited.contains(placement.name) ?? false
             if let group = state.groups(of: placement.name).first {
                 message.group = group.id
                 message.holders = federation.holders(of: group, among: groups)

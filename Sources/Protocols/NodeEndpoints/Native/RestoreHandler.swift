@@ -56,7 +56,10 @@ package struct RestoreHandler: NativeHandler {
             let request: Claviger_V1_FinishBackupRequest = try decode(call)
             return try await restores.finish(Array(request.session), in: context).message
         case .startRestore:
-            return message(of: try await start(decode(call), reach: admission.reach(of: call), in: context))
+            let request: Claviger_V1_StartRestoreRequest = try decode(call)
+            var reply = message(of: try await start(request, reach: admission.reach(of: call), in: context))
+            reply.asCopy = request.asCopy
+            return reply
         case .startPartialRestore: return message(of: try await startPartial(decode(call), in: context))
         case .writePartialChunk:
             let request: Claviger_V1_PartialChunkRequest = try decode(call)
@@ -68,6 +71,7 @@ package struct RestoreHandler: NativeHandler {
         case .repeatChanges: return try await advance(call, in: context) { .redo($0.changes) }
         case .finishRedo: return try await advance(call, in: context) { _ in .finishRedo }
         case .openPlacement: return try await advance(call, in: context) { _ in .open }
+        case .forgoRestore: return try await advance(call, in: context) { _ in .forgo }
         }
     }
 
@@ -82,6 +86,7 @@ package struct RestoreHandler: NativeHandler {
         options.opening = Restoration.Opening(redoes: request.redo, holds: request.hold)
         options.replaces = request.replace
         options.generation = request.generation
+        options.asCopy = request.asCopy
         return try await restores.begin(
             Array(request.manifest), shares: request.shares.map(Array.init), options: options, in: context)
     }
@@ -92,6 +97,7 @@ package struct RestoreHandler: NativeHandler {
         guard !request.redo, !request.hold, !request.replace else {
             throw KMSError(.invalidRequest, "only StartRestore accepts redo, hold and replace")
         }
+        guard !request.asCopy else { throw KMSError(.invalidRequest, "only StartRestore accepts as_copy") }
         return try await restores.beginPartial(
             Array(request.manifest), shares: request.shares.map(Array.init), tenant: request.tenant, key: request.key,
             changes: request.changes, isRehearsal: request.rehearsal, in: context)
@@ -167,6 +173,8 @@ extension FinishedRestore {
         reply.federation.revocations = federation.revocations.map(\.subject)
         reply.federation.installsPolicies = federation.installsPolicies
         reply.federation.topology = federation.topology
+        reply.federation.isOfOtherFederation = federation.isOfOtherFederation
+        reply.federation.isCopy = federation.isCopy
         reply.federation.policies = federation.policies.map { policy in
             .with {
                 $0.name = policy.name

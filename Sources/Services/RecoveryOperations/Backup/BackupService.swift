@@ -90,6 +90,7 @@ package final class BackupService: Sendable {
                 manifest.format = 3
                 manifest.trail = image.history.trail
             }
+            try markCopy(&manifest)
             call.record.effect = .backup(.begun(backup: manifest.id, location: location, sharesLocation: shares))
             let issue = BackupCommand.issueShares(
                 epochs.map(\.number), custodians: manifest.custodians, locations: [location, shares])
@@ -118,6 +119,15 @@ package final class BackupService: Sendable {
             sessions.open(source, as: plan.session, for: context)
             return plan
         }
+    }
+
+    /// Without its mark, the backup of a copy would pass for the newest one of the original.
+    private func markCopy(_ manifest: inout BackupManifest) throws(KMSError) {
+        manifest.copy = core.directory.state.cluster?.copyMark
+        guard manifest.copy != nil, manifest.format < 3 else { return }
+        throw KMSError(
+            .unsupported,
+            "this federation is a copy, and only manifests of format 3 say so: use the command line of 0.4 or later")
     }
 
     /// Lists further chunks of a backup that `begin` has left without a manifest.

@@ -10,15 +10,26 @@ package struct BackupStatus: Sendable {
     package let newest: NewestBackup?
     /// The epoch that encrypts `newest`.
     private let newestEpoch: EpochNumber?
+    /// The check values of the epoch keys that open backups which must still be merged or discarded.
+    private let sourceKeys: Set<[UInt8]>
 
-    init(_ view: KeyView) {
-        self.init(view.backupSettings, escrows: view.escrows, featureLevel: view.featureLevel)
+    init(_ view: KeyView, in directory: DirectoryState) {
+        self.init(
+            view.backupSettings, escrows: view.escrows, featureLevel: view.featureLevel,
+            sources: view.history.openSources, isCopy: directory.cluster?.succession.isCopy == true)
     }
 
-    /// `escrows` are all of the placement, also the wiped ones.
-    package init(_ settings: BackupSettings, escrows: [EpochEscrow], featureLevel: UInt32) {
+    /// - Parameters:
+    ///   - escrows: all of the placement, also the wiped ones.
+    ///   - sources: the open ones.
+    ///   - isCopy: a copy lists only the shares that it has issued, since the others are the original's to wipe.
+    package init(
+        _ settings: BackupSettings, escrows: [EpochEscrow], featureLevel: UInt32, sources: [MergeSource] = [],
+        isCopy: Bool = false
+    ) {
         self.settings = settings
-        self.escrows = escrows.filter { $0.shares.contains { $0.confirmedAt == nil } }
+        sourceKeys = Set(sources.flatMap(\.epochKeys).map(\.checkValue))
+        self.escrows = escrows.filter { !(isCopy && $0.isRestored) && $0.shares.contains { $0.confirmedAt == nil } }
             .sorted { ($0.lastBackupAt, $0.epoch) < ($1.lastBackupAt, $1.epoch) }
         let opening = escrows.filter { settings.newest?.epochKeys.contains($0.checkValue) == true }
         // A restore brings back the record of the backup before the restored one.
@@ -28,9 +39,13 @@ package struct BackupStatus: Sendable {
         newestEpoch = isKnown ? opening.map(\.epoch).max() : nil
     }
 
-    /// Whether the shares are never due: they open the newest whole backup, or a later one that has not finished.
-    /// Without `newest` the dates decide.
+    /// Whether the shares open a backup that must still be merged or discarded.
+    package func opensSource(_ escrow: EpochEscrow) -> Bool { sourceKeys.contains(escrow.checkValue) }
+
+    /// Whether the shares are never due: they open a source, the newest whole backup, or a later one that has not
+    /// finished. Without `newest` the dates decide.
     package func isNeeded(_ escrow: EpochEscrow) -> Bool {
+        guard !opensSource(escrow) else { return true }
         guard let newest, let newestEpoch else {
             return escrow.lastBackupAt >= settings.lastBackupAt
         }
@@ -52,8 +67,11 @@ package struct BackupRetention: Sendable {
     package let epochKeys: [[UInt8]]
     /// Whether a backup has begun within a day, and none has finished since. It may be running or have failed.
     package let hasUnfinishedBackup: Bool
+    /// Nil unless the federation is a copy.
+    package let copyMark: UInt64?
 
-    init(_ image: KeyImage, cluster: [UInt8], now: Int64) {
+    init(_ image: KeyImage, cluster: [UInt8], copyMark: UInt64?, now: Int64) {
+        self.copyMark = copyMark
         self.cluster = cluster
         self.now = now
         retention = image.lifecycle.settings.backupRetention

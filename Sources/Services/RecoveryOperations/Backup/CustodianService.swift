@@ -18,7 +18,7 @@ package struct CustodianService: Sendable {
         try await core.serve(.describeBackups, in: context) { call in
             let runtime = try await core.enterPlacement(placement, call: &call)
             try core.authorizeRoleOrPolicy(roleFor: .describeBackups, call: &call)
-            return BackupStatus(runtime.view)
+            return BackupStatus(runtime.view, in: core.directory.state)
         }
     }
 
@@ -107,7 +107,9 @@ package struct CustodianService: Sendable {
         try await core.serve(.createBackup, in: context) { call in
             let runtime = try await core.admitToPlacement(placement, call: &call)
             call.record.effect = .read(.shown(.backupRetention))
-            return BackupRetention(runtime.view.image(), cluster: core.clusterID, now: core.wallClock())
+            return BackupRetention(
+                runtime.view.image(), cluster: core.clusterID, copyMark: core.directory.state.cluster?.copyMark,
+                now: core.wallClock())
         }
     }
 
@@ -130,7 +132,7 @@ package struct CustodianService: Sendable {
             }
             call.record.effect = .backup(effect)
             try await core.proposer.propose(.backup(command), idempotencyKey: idempotencyKey, call: &call)
-            return BackupStatus(runtime.view)
+            return BackupStatus(runtime.view, in: core.directory.state)
         }
     }
 

@@ -5,6 +5,7 @@ package import KeyModel
 import KeyReplication
 import Raft
 import ServiceCore
+import Topology
 
 /// What a restore does with the federation's part of a backup.
 package struct FederationRestorePlan: Sendable {
@@ -16,8 +17,14 @@ package struct FederationRestorePlan: Sendable {
     package var installsPolicies = false
     /// It is handed to the caller, and never applied.
     package var topology = ""
+    /// Whether the backup's federation was set up apart from this one.
+    package var isOfOtherFederation = false
+    /// Whether this federation is a copy after the restore.
+    package var isCopy = false
     /// The stores of the federation that this one has replaced.
     var lostStores: [[UInt8]] = []
+    /// Nil where the directory has nothing to note.
+    var succession: SuccessionCommand?
 }
 
 /// Brings the revocations and policies of a backup into the directory, before the placement serves.
@@ -26,12 +33,59 @@ struct FederationRestore: Sendable {
     private var core: NodeCore { federation.core }
 
     /// Makes every check, and changes nothing. The right to restore a placement gives none over the federation.
+    ///
+    /// - Parameter image: nil for a backup of format 1.
     func plan(
-        _ image: FederationImage, of backup: String, _ options: RestoreOptions, in context: RequestContext
+        _ image: FederationImage?, of backup: String, into placement: PlacementName, _ options: RestoreOptions,
+        in context: RequestContext
     ) async throws(KMSError) -> FederationRestorePlan {
+        let keepsRecord = { (self.federation.directory.cluster?.featureLevel ?? 0) >= FeatureLevel.markedHistories }
+        guard image != nil || keepsRecord() else { return FederationRestorePlan() }
         try await core.cluster.confirmDirectoryForRecovery()
         let state = federation.directory
         guard let cluster = state.cluster else { throw KMSError(Refusal(.federationNotStarted)) }
+        if options.asCopy { try checkCopy(of: image, in: cluster, context) }
+        var plan = FederationRestorePlan()
+        if let image { plan = try await self.plan(image, of: backup, for: cluster, options, in: context) }
+        plan.isCopy = options.asCopy || cluster.succession.isCopy
+        if plan.isCopy { plan.lostStores = [] }
+        guard keepsRecord() else { return plan }
+        let own = state.placements.map(\.name)
+        let named = plan.isOfOtherFederation ? Self.placements(in: plan.topology) : []
+        let others = own.filter { named.contains($0.rawValue) }
+        let note = SuccessionCommand.noteRestore(placement, beside: others, asCopy: options.asCopy)
+        if cluster.succession(after: note, among: own) != cluster.succession { plan.succession = note }
+        return plan
+    }
+
+    /// The backups of a copy count nowhere else, so the federation that is in production must never become one.
+    private func checkCopy(of image: FederationImage?, in cluster: ClusterRecord, _ context: RequestContext)
+        throws(KMSError)
+    {
+        guard !cluster.succession.isCopy else { return }
+        try require(.manageNodes, for: "this federation as a copy", in: context)
+        guard image?.isOf(cluster) != true else {
+            throw KMSError(
+                .invalidRequest,
+                "this federation has made the backup, so it cannot be a copy: rehearse in a new federation")
+        }
+        guard !cluster.hasReplacedAnother, !cluster.succession.hasBegun else {
+            throw KMSError(
+                .invalidRequest,
+                "this federation has already restored a backup as the original, so it cannot be a copy: rehearse in a "
+                    + "new federation")
+        }
+    }
+
+    /// None if the text cannot be read, which must not stop a restore.
+    private static func placements(in topology: String) -> [String] {
+        (try? FederationTopology.parse(topology, source: "backup"))?.placements.map(\.name) ?? []
+    }
+
+    private func plan(
+        _ image: FederationImage, of backup: String, for cluster: ClusterRecord, _ options: RestoreOptions,
+        in context: RequestContext
+    ) async throws(KMSError) -> FederationRestorePlan {
         try FeatureLevel.require(FeatureLevel.safeRestores, inForce: cluster.featureLevel)
         let listed = cluster.revocations.map(\.subject)
         if let unknown = options.skippedRevocations.first(where: { !image.revocations.map(\.subject).contains($0) }) {
@@ -42,8 +96,9 @@ struct FederationRestore: Sendable {
         plan.topology = image.topology
         plan.policies = image.policies
         plan.revocations = image.revocations.filter { !(listed + options.skippedRevocations).contains($0.subject) }
-        let isNew = image.lineage != cluster.lineage
-        let mayInstall = isNew && state.policies.isEmpty || cluster.restoringPolicies == backup
+        let isNew = !image.isOf(cluster)
+        plan.isOfOtherFederation = isNew
+        let mayInstall = isNew && federation.directory.policies.isEmpty || cluster.restoringPolicies == backup
         plan.installsPolicies = mayInstall && !image.policies.isEmpty
         if isNew { plan.lostStores = image.stores }
         if !plan.revocations.isEmpty || isNew || !options.skippedRevocations.isEmpty {
@@ -91,6 +146,11 @@ struct FederationRestore: Sendable {
         _ plan: FederationRestorePlan, of backup: String, at runtime: PlacementRuntime, in context: RequestContext
     ) async throws(KMSError) {
         var steps: [(body: DirectoryCommand.Body, action: Action, effects: [AuditEffect])] = []
+        // This comes first, because it takes disks that were turned away for the trace of an earlier restore.
+        if let note = plan.succession {
+            let effect = RestoreEffect.restoreNoted(placement: runtime.name.rawValue, asCopy: plan.isCopy)
+            steps.append((.succession(note), .restoreBackup, [.restore(effect)]))
+        }
         // An entry has 64 KiB, and a revocation up to 720 bytes.
         for part in plan.revocations.parts(of: 64) {
             let effects = part.map { AuditEffect.federation(.revoked(subject: $0.subject)) }
@@ -111,6 +171,17 @@ struct FederationRestore: Sendable {
             try await record(step.effects, as: step.action, of: step.body, in: context)
         }
         if let last { await awaitHolders(of: runtime, having: LogIndex(last), in: context) }
+    }
+
+    /// Ends the directory's wait for a restore of the placement.
+    func forgoRestore(at runtime: PlacementRuntime, in context: RequestContext) async throws(KMSError) {
+        guard core.access.allowsInFederation(.applyTopology, in: context) else {
+            throw KMSError.denied(
+                .applyTopology, on: .cluster, to: context.principal, detail: "going on without a restore requires it")
+        }
+        try FeatureLevel.require(FeatureLevel.markedHistories, inForce: federation.directory.cluster?.featureLevel ?? 0)
+        let written = try await core.proposer.proposeToDirectory(.succession(.forgoRestore(runtime.name)), in: context)
+        await awaitHolders(of: runtime, having: LogIndex(written.token.index), in: context)
     }
 
     private func record(

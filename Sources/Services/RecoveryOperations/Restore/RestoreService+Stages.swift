@@ -11,6 +11,8 @@ package enum StageRequest: Sendable {
     case redo([String])
     case finishRedo
     case open
+    /// The placement is to await no restore.
+    case forgo
 }
 
 /// Where the restore or recovery of a placement stands.
@@ -61,6 +63,9 @@ extension RestoreService {
             case .open:
                 call.record.effect = .restore(.opened)
                 step = .open(attempt: attempt)
+            case .forgo:
+                call.record.effect = .restore(.restoreForgone)
+                try await federation.forgoRestore(at: runtime, in: context)
             }
             if let step {
                 try await core.proposer.propose(
@@ -108,11 +113,10 @@ extension RestoreService {
     private func authorize(
         _ request: StageRequest, at runtime: PlacementRuntime, call: inout Call
     ) throws(KMSError) {
-        if case .abandon = request {
-            try authorize(.restoreBackup, at: runtime, call: &call)
-        } else if core.access.isOperator(in: call.context) {
-            call.allow(by: "operator")
-        } else {
+        switch request {
+        case .abandon, .forgo: try authorize(.restoreBackup, at: runtime, call: &call)
+        case _ where core.access.isOperator(in: call.context): call.allow(by: "operator")
+        default:
             let isRecovery = runtime.view.placement?.restoration?.origin.isRecovery == true
             try authorize(isRecovery ? .recoverPlacement : .restoreBackup, at: runtime, call: &call)
         }

@@ -26,6 +26,8 @@ package struct RestoreOptions: Sendable {
     package var generation: UInt64 = 0
     /// Subjects that the backup revokes and that are not to be revoked again.
     package var skippedRevocations: [String] = []
+    /// Whether this federation becomes a copy of the backup's, which may still run.
+    package var asCopy = false
     let reach: RevocationReachOf
 
     package init(_ mode: Mode, reach: @escaping RevocationReachOf) {
@@ -68,10 +70,10 @@ package struct RestoredProtections: Sendable {
 package final class RestoreService: Sendable {
     let core: NodeCore
     let keys: NodeKeys
+    let federation: FederationRestore
     let partialSessions = Sessions<PartialRestoreJob>()
     private let remnants: RemnantKeeper
     private let founder: GroupFounder
-    private let federation: FederationRestore
     private let sessions = Sessions<RestoreJob>()
 
     package init(federation: FederationService, keys: NodeKeys, remnants: RemnantKeeper) {
@@ -137,10 +139,12 @@ package final class RestoreService: Sendable {
 
     private func checkFeatureLevel(for source: RestoreSource, _ options: RestoreOptions) async throws(KMSError) {
         let level = { self.core.directory.state.cluster?.featureLevel ?? 0 }
-        let needsStages = options.replaces || options.opening.firstStage != nil || source.manifest.format > 1
-        guard needsStages, level() < FeatureLevel.safeRestores else { return }
+        var needed = source.manifest.featureLevel
+        if options.replaces || options.opening.firstStage != nil { needed = max(needed, FeatureLevel.safeRestores) }
+        if options.asCopy { needed = max(needed, FeatureLevel.markedHistories) }
+        guard needed > FeatureLevel.first, level() < needed else { return }
         try await core.cluster.confirmDirectoryForRecovery()
-        try FeatureLevel.require(FeatureLevel.safeRestores, inForce: level())
+        try FeatureLevel.require(needed, inForce: level())
     }
 
     /// Takes a chunk. Policies are not asked again: the backup's own ones take their place on the way.
@@ -167,10 +171,12 @@ package final class RestoreService: Sendable {
                 try await job.checkContainsSurvivor()
                 finished.protections = await job.protections
             }
-            if let image = try await job.federationImage(), job.options.mode != .drill {
-                let plan = try await federation.plan(image, of: manifest.id, job.options, in: context)
+            if job.options.mode != .drill {
+                let image = try await job.federationImage()
+                let plan = try await federation.plan(
+                    image, of: manifest.id, into: job.runtime.name, job.options, in: context)
                 if isReal { try await federation.carryOut(plan, of: manifest.id, at: job.runtime, in: context) }
-                finished.federation = plan
+                if image != nil { finished.federation = plan }
             }
             if isReal {
                 try await job.addLaterHolders(in: context)

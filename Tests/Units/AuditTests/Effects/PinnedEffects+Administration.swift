@@ -91,6 +91,9 @@ extension PinnedEffects {
             "restoreBackup", "backup B rehearsed: 2 keys",
             .restore(.finished(backup: "B", keys: 2, isRehearsal: true))),
         Pin("manageNodes", "disks from before backup B are turned away", .restore(.olderDisksTurnedAway(backup: "B"))),
+        Pin("restoreBackup", "placement eu noted as restored", .restore(.restoreNoted(placement: "eu", asCopy: false))),
+        Pin("restoreBackup", "placement eu noted as copied", .restore(.restoreNoted(placement: "eu", asCopy: true))),
+        Pin("restoreBackup", "restore forgone", .restore(.restoreForgone)),
         Pin("restoreBackup", "restore abandoned", .restore(.abandoned)),
         Pin(
             "restoreBackup", "partial restore from backup B begun, shares: [a]",

@@ -32,6 +32,8 @@ package enum RestoreEffect: Hashable, Sendable {
     case chunk(Int, backup: String)
     case finished(backup: String, keys: Int, isRehearsal: Bool)
     case olderDisksTurnedAway(backup: String)
+    case restoreNoted(placement: String, asCopy: Bool)
+    case restoreForgone
     case abandoned
 
     // Restores of a tenant or a key
@@ -74,6 +76,9 @@ extension RestoreEffect: EffectArea {
         case .finished(let backup, let keys, let isRehearsal):
             "backup \(backup) \(isRehearsal ? "rehearsed" : "restored"): \(keys) keys"
         case .olderDisksTurnedAway(let backup): "disks from before backup \(backup) are turned away"
+        case .restoreNoted(let placement, let asCopy):
+            "placement \(placement) noted as \(asCopy ? "copied" : "restored")"
+        case .restoreForgone: "restore forgone"
         case .abandoned: "restore abandoned"
         case .partBegun(let backup, let custodians, let isRehearsal):
             "\(isRehearsal ? "rehearsal of a " : "")partial restore from \(Self.beginning(of: backup, custodians))"
@@ -99,7 +104,7 @@ extension RestoreEffect: EffectArea {
 
     static let forms: [Form] =
         fixed([.abandoned, .closedForRedo, .redoEnded, .opened, .adoptionPlanned, .warningsAcknowledged, .concluded])
-        + withValues
+        + fixed([.restoreForgone]) + withValues
 
     private static let withValues: [Form] = [
         Form("% of backup % begun, shares: [*]") {
@@ -110,6 +115,7 @@ extension RestoreEffect: EffectArea {
         Form("chunk # of backup %") { .chunk($0.number(0), backup: $0[1]) },
         Form("backup % %: # keys") { .finished(backup: $0[0], keys: $0.number(2), isRehearsal: $0[1] == "rehearsed") },
         Form("disks from before backup % are turned away") { .olderDisksTurnedAway(backup: $0[0]) },
+        Form("placement % noted as %") { .restoreNoted(placement: $0[0], asCopy: $0[1] == "copied") },
         Form("*partial restore from backup % begun, shares: [*]") {
             .partBegun(backup: $0[1], custodians: $0.list(2), isRehearsal: !$0[0].isEmpty)
         },
