@@ -32,6 +32,8 @@ public struct KeyMetadata: Hashable, Sendable {
         public let expires: Date?
         public let destroyAfter: Date?
         public let destroyed: Date?
+        /// The number that its ciphertexts and signatures name, if a merge has given the version another one.
+        public let madeAs: UInt32?
     }
 
     /// The key rotates when its primary version reaches one of these; zero is no limit.
@@ -85,7 +87,7 @@ public struct KeyMetadata: Hashable, Sendable {
             Version(
                 number: $0.number, state: State($0.state), created: Date(milliseconds: $0.created),
                 expires: Date(ifSet: $0.expires), destroyAfter: Date(ifSet: $0.destroyAfter),
-                destroyed: Date(ifSet: $0.destroyed))
+                destroyed: Date(ifSet: $0.destroyed), madeAs: $0.madeAs == 0 ? nil : $0.madeAs)
         }
     }
 }

@@ -25,6 +25,9 @@ package struct VersionReceipt: Sendable {
     /// Holders report releases afterwards, so one that is not on record may have happened all the same.
     package var releaseAnswer: ExportEvidence.Answer { !releases.isEmpty ? .yes : key.isReleasable ? .unknown : .no }
 
+    /// The merged versions that were made as this one's number. The receipt does not cover them.
+    package var otherVersions: [KeyVersionNumber] { key.versions(madeAs: version.number).map(\.number) }
+
     /// Nil unless the version waits for a deadline.
     package var destroyAfter: Int64? { version.deadlines.map(\.date).min() }
 
@@ -58,12 +61,22 @@ package struct VersionReceipt: Sendable {
         ]
         return Report(
             title: "Destruction receipt for version \(version.number) of \(key.name)",
-            facts: [subject, dates, cacheFacts, copies, partnerFacts, origin].flatMap { $0 }, tables: tables,
+            facts: [subject, dates, cacheFacts, copies, partnerFacts, origin, mergeFacts].flatMap { $0 },
+            tables: tables,
             findingCount: 0, purpose: .receipt)
     }
 
     private var cacheFacts: [(name: String, value: Report.Value)] {
         caches == nil ? [] : [("cachesMayServeUntil", .date(cachesServeUntil))]
+    }
+
+    private var mergeFacts: [(name: String, value: Report.Value)] {
+        var facts: [(name: String, value: Report.Value)] = []
+        if let madeAs = version.madeAs { facts.append(("madeAs", .number(UInt64(madeAs.rawValue)))) }
+        if !otherVersions.isEmpty {
+            facts.append(("otherVersions", .text(otherVersions.map { "\($0)" }.joined(separator: ", "))))
+        }
+        return facts
     }
 
     /// Where the dates above rest on partners, these are the ones that the federation itself vouches for.
@@ -101,6 +114,7 @@ package struct VersionReceipt: Sendable {
         if let origin = key.origin {
             parts.append("it is a copy from partner \(origin.partner), and the original is not covered")
         }
+        parts += otherVersions.map { "version \($0) was also made as version \(version.number), and is not covered" }
         if key.wasImported(version) { parts.append("it was imported, so a copy may exist outside") }
         switch exports.answer {
         case .yes: parts.append("it was exported, so a copy may exist outside")

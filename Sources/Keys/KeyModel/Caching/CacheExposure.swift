@@ -40,7 +40,7 @@ extension Key {
     fileprivate func protectionEnd(of version: KeyVersion) -> Int64? {
         var date = version.deactivatedAt
         if date == nil, version.state != .active {
-            let successor = versions.first { $0.number > version.number && $0.activatedAt != nil }
+            let successor = versions.first { $0.number > version.number && $0.madeAs == nil && $0.activatedAt != nil }
             let dates: [Int64?] = [successor?.activatedAt, version.compromisedAt, version.destruction?.unusableSince]
             date = dates.compactMap(\.self).min()
         }

@@ -25,7 +25,7 @@ extension KeyStateMachine {
         else { return }
         var latest: (version: KeyVersionNumber, end: Int64)?
         for (old, new) in zip(before.versions, after.versions) where old.state != .destroyed {
-            let isArchived = old.number >= before.floor && old.number < after.floor
+            let isArchived = old.originalNumber >= before.floor && old.originalNumber < after.floor
             guard isArchived || new.state.isEnding && new.state != old.state else { continue }
             guard let end = exposure.sealingEnd(of: old, in: before), end > (latest?.end ?? now) else { continue }
             latest = (old.number, end)

@@ -18,7 +18,7 @@ package struct Key: Hashable, Sendable {
     /// By tag key.
     package var tags: [KeyTag]
     package var isEnabled: Bool
-    /// The oldest version that may be used. Older ones are archived.
+    /// The oldest version that may be used. Older ones are archived. A merged version counts as its `originalNumber`.
     package var floor = KeyVersionNumber.first
     /// Nil where the tenant's default holds.
     package var rotation: RotationPolicy?
@@ -67,7 +67,8 @@ package struct Key: Hashable, Sendable {
     /// The version that was added and waits to become the one that protects. Only its owner activates a
     /// version of a copy, so a copy has none.
     package var pendingVersion: KeyVersion? {
-        versions.last.flatMap { $0.state == .preActive && $0.number > primary && origin == nil ? $0 : nil }
+        guard origin == nil, let last = versions.last, last.madeAs == nil else { return nil }
+        return last.state == .preActive && last.number > primary ? last : nil
     }
 
     /// Whether nothing but an end date could be an obstacle.
@@ -85,7 +86,7 @@ package struct Key: Hashable, Sendable {
             return Refusal(.versionInState, .detail(state.detail))
         }
         guard isEnabled else { return Refusal(.versionOfDisabledKey) }
-        guard number >= floor else { return Refusal(.versionBelowFloor, .version(floor)) }
+        guard versions[position].originalNumber >= floor else { return Refusal(.versionBelowFloor, .version(floor)) }
         if let expiry = versions[position].expiry, now >= expiry.date { return Refusal(.versionExpired) }
         if origin?.isLeaseOver(at: now) == true { return Refusal(.leaseEnded) }
         guard use == .protect else { return nil }

@@ -38,7 +38,7 @@ extension Key {
     package func status(of version: KeyVersion, at now: @autoclosure () -> Int64) -> KeyStatus {
         if version.state.permits(.process) {
             if let end = version.expiry?.date, end <= now() { return .expired }
-            if version.number < floor { return .archived }
+            if version.originalNumber < floor { return .archived }
             if origin?.isLeaseOver(at: now()) == true { return .expired }
         }
         switch version.state {

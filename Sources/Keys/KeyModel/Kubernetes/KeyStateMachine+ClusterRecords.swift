@@ -32,7 +32,7 @@ extension KeyStateMachine {
         let records = clusterRecords(of: key, in: &table)
         try records.validateUnneeded(versions, of: key, overriding: overrides)
         for place in versions.compactMap(key.position(of:)) {
-            let overridden = records.clusters(needing: key.versions[place].number)
+            let overridden = records.clusters(needing: key.versions[place].originalNumber)
             key.versions[place].destruction?.overriddenClusters = overridden
         }
     }
@@ -65,7 +65,7 @@ extension KubernetesRecords {
     /// Throws for the first of the versions that a cluster needs which is not overridden.
     func validateUnneeded(_ versions: [KeyVersionNumber], of key: Key, overriding overrides: [String]) throws(Refusal) {
         for version in versions {
-            let needing = clusters(needing: version).filter { !overrides.contains($0) }
+            let needing = clusters(needing: key.originalNumber(of: version)).filter { !overrides.contains($0) }
             guard !needing.isEmpty else { continue }
             let named = Array(needing.prefix(Self.maximumOverrides))
             throw Refusal(.versionNeededByCluster, .version(version), .key(key.name), .names(named))
@@ -78,6 +78,7 @@ extension KubernetesRecords {
 extension Key {
     /// The versions with material that fall below the floor if it rises to `next`.
     package func versions(archivedBy next: KeyVersionNumber) -> [KeyVersionNumber] {
-        versions.filter { $0.number >= floor && $0.number < next && $0.state != .destroyed }.map(\.number)
+        versions.filter { $0.originalNumber >= floor && $0.originalNumber < next && $0.state != .destroyed }
+            .map(\.number)
     }
 }

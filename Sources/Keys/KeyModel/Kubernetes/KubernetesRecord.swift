@@ -43,7 +43,7 @@ package struct KubernetesRecord: Hashable, Sendable {
 
     package var isLive: Bool { neededFrom != nil }
 
-    /// Whether the cluster may have data under the version.
+    /// Whether the cluster may have ciphertexts that name this number. For a merged version, that is `originalNumber`.
     package func needs(_ version: KeyVersionNumber) -> Bool {
         neededFrom.map { version >= $0 } ?? false || counts.contains { $0.version == version }
     }
@@ -51,7 +51,7 @@ package struct KubernetesRecord: Hashable, Sendable {
     /// Whether this record keeps the version's scheduled destruction from happening.
     package func holds(_ version: KeyVersion) -> Bool {
         guard case .pendingDestruction = version.state else { return false }
-        return needs(version.number) && version.destruction?.overriddenClusters.contains(cluster) != true
+        return needs(version.originalNumber) && version.destruction?.overriddenClusters.contains(cluster) != true
     }
 
     /// Throws unless a cluster can have this name.

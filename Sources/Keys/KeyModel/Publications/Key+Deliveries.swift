@@ -128,7 +128,9 @@ extension Key {
         var wipes: [KeyVersionNumber: WipeDates] = [:]
         for wipe in report.wipes { wipes[wipe.version] = wipe.dates }
         updateDeliveries(to: publications[place].partner) { line, version in
-            let ofVersion = version.state == .destroyed ? wipes[version.number] : nil
+            // A diverged copy may have a merged version under its former number, and other material under this one.
+            let isMeant = version.madeAs == nil || !report.hasDiverged
+            let ofVersion = version.state == .destroyed && isMeant ? wipes[version.number] : nil
             // Dates that are complete stay, and a late report takes no date back.
             guard let dates = ofVersion ?? report.wholeWipe, !line.wipe.isComplete else { return }
             line.isWiped = true

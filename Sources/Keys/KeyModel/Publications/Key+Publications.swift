@@ -20,8 +20,10 @@ extension Key {
     }
 
     /// Whether the material of a version may leave now. As with an export, that requires a version that opens.
+    /// A merged version with a new number never leaves, because a partner could not tell which ciphertexts it opens.
     package func isDeliverable(_ number: KeyVersionNumber, at now: Int64) -> Bool {
-        obstacle(to: .process, version: number, at: now, allowingCompromised: true) == nil
+        version(number)?.madeAs == nil
+            && obstacle(to: .process, version: number, at: now, allowingCompromised: true) == nil
     }
 
     /// Whether a partner with these versions can open whatever the owner protects before its next rotation. Only such a

@@ -80,7 +80,7 @@ extension KeyStateMachine {
         }
         if key.primary == number, key.versions[position].state == .active { return .updated(key) }
         guard key.isEnabled else { throw Refusal(.keyDisabled, .key(name)) }
-        guard let state = key.versions[position].state.after(.activate) else {
+        guard key.versions[position].madeAs == nil, let state = key.versions[position].state.after(.activate) else {
             throw Refusal(.versionCannotActivate, .version(number), .key(name))
         }
         guard number > key.primary else {

@@ -99,9 +99,9 @@ extension KeyStateMachine {
         }
         let record = table.lifecycle()
         let change = LifecycleCommand.StateChange.scheduleDestruction(wait: wait, evenIfUsed: true)
-        let ending = key.versions.filter { $0.number < end && !$0.state.isEnding }.map(\.number)
+        let ending = key.versions.filter { $0.originalNumber < end && !$0.state.isEnding }.map(\.number)
         try checkUnneeded(ending, of: &key, for: change, overriding: [], in: &table)
-        for (place, version) in key.versions.enumerated() where version.number < end {
+        for (place, version) in key.versions.enumerated() where version.originalNumber < end {
             let isPrimary = version.number == key.primary
             key.versions[place] = version.after(change, isPrimary: isPrimary, now: now, in: record) ?? version
         }

@@ -52,7 +52,9 @@ extension KeyStateMachine {
         _ versions: [TransitCommand.Version], to key: inout Key, expected: UInt64, now: Int64, in table: inout Table
     ) throws(Refusal) {
         // After a rotation here, the same number stands for other material in Vault.
-        guard key.versions.last?.isFromVault == true else { throw Refusal(.latestVersionNotFromVault, .key(key.name)) }
+        guard key.versions.last?.isNumberedAsInVault == true else {
+            throw Refusal(.latestVersionNotFromVault, .key(key.name))
+        }
         guard key.generation == expected else { throw Refusal(.keyGenerationChanged, .number(key.generation)) }
         try checkTakesVersion(key)
         try append(versions, to: &key, now: now, in: &table)

@@ -52,11 +52,14 @@ extension Key {
 
     /// The oldest version that is not trimmed. Versions from the floor on never count as trimmed.
     package var oldestAvailableVersion: KeyVersionNumber {
-        min(floor, versions.first { !$0.state.isEnding }?.number ?? floor)
+        versions.lazy.filter { !$0.state.isEnding }.map(\.originalNumber).reduce(floor) { min($0, $1) }
     }
 }
 
 extension KeyVersion {
     /// The wrap of such a version also contains its HMAC key, and the version also opens Vault's ciphertexts.
     package var isFromVault: Bool { createdInVaultAt != nil }
+
+    /// Whether Vault has this material under the same number, so that a migration can go on behind it.
+    package var isNumberedAsInVault: Bool { isFromVault && madeAs == nil }
 }

@@ -33,6 +33,11 @@ enum KeyLifecycleCommands {
                     evenIfCached: evenIfCached, reason: reason ?? "", expectedGeneration: expected.generation)
             }
             if method != .cancelDestruction, method != .destroyKey { answer.warnOfCaches() }
+            for other in answer.key.versions where other.madeAs != 0 && other.madeAs == version {
+                Console.complain(
+                    "version \(other.number) was also made as version \(other.madeAs), and has not changed. To change "
+                        + "it too, repeat this command with --version \(other.number)")
+            }
         }
     }
 
@@ -163,9 +168,10 @@ enum KeyLifecycleCommands {
             if !refusedFor.isEmpty {
                 text += "\n\nthe floor would be refused, because of \(refusedFor.joined(separator: ", "))"
             }
-            let cached = KeyCachingRow(answer.caching).sealing.filter { $0.version < version }
+            let original = answer.key.originalNumber(of:)
+            let cached = KeyCachingRow(answer.caching).sealing.filter { original($0.version) < version }
             if !cached.isEmpty { text += "\n\n" + cached.map(\.text).joined(separator: "\n") }
-            if dryRun, !caches.evenIfCached, cached.contains(where: { $0.version >= answer.key.floor }) {
+            if dryRun, !caches.evenIfCached, cached.contains(where: { original($0.version) >= answer.key.floor }) {
                 text += "\nuntil then the floor would be refused"
             }
             let row = Row(

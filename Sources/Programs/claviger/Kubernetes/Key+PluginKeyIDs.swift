@@ -8,7 +8,7 @@ extension Claviger_V1_Key {
         for version in versions where version.state != .pending {
             keyIDs[version.number] = KeyIdentifier.make(
                 UpstreamKey(
-                    cluster: Array(clusterID.utf8), key: Array(id), version: version.number,
+                    cluster: Array(clusterID.utf8), key: Array(id), version: version.originalNumber,
                     activatedAt: version.activated, isEnabled: enabled))
         }
         return keyIDs

@@ -19,7 +19,9 @@ struct VersionCheck {
         return keys.flatMap { key -> [String] in
             guard let written = versions[Array(key.id)] else { return [] }
             let own = key.pluginKeyIDs(inFederation: clusterID)
-            let lost = written.filter { version, keyIDs in keyIDs.contains { $0 != own[version.version] } }
+            let lost = written.filter { version, keyIDs in
+                !keyIDs.isSubset(of: own.filter { key.originalNumber(of: $0.key) == version.version }.values)
+            }
             return lost.map(\.key.version).sorted().map { Self.warning(about: $0, of: key) }
         }
     }
@@ -27,7 +29,7 @@ struct VersionCheck {
     /// A version that was pending in the backup gets another `key_id` for the same material, hence the doubt.
     private static func warning(about version: UInt32, of key: Claviger_V1_Key) -> String {
         let cause =
-            key.versions.contains { $0.number == version }
+            key.versions.contains { $0.originalNumber == version }
             ? "have another key_id than that version, so a restore has probably lost theirs"
             : "need a version that the key does not have"
         return "objects under version \(version) of \(key.name) \(cause). Restart no API server before `claviger "

@@ -44,7 +44,7 @@ extension AWSCall {
                 "KeyId": .string(key.arn), "Plaintext": .blob(opened.bytes), "EncryptionAlgorithm": .string(scheme),
             ])
         }
-        let key = try await origin(of: ciphertext, expectedIn: "KeyId", of: input).key
+        let key = try await origin(of: ciphertext, expectedIn: "KeyId", of: input)
         let opened = try await keys.crypto.decrypt(
             decryption(of: ciphertext), in: context)
         return JSON([
@@ -72,14 +72,14 @@ extension AWSCall {
         }
         let ciphertext = try input.requiredBlob("CiphertextBlob", length: Self.ciphertextLength)
         let source = try await origin(of: ciphertext, expectedIn: "SourceKeyId", of: input)
-        let moved = try await keys.crypto.reEncrypt(
+        let (moved, sourceVersion) = try await keys.crypto.reEncrypt(
             decryption(of: ciphertext), from: "", to: target, in: context)
         return JSON([
-            "CiphertextBlob": .blob(moved.bytes), "SourceKeyId": .string(source.key.arn),
+            "CiphertextBlob": .blob(moved.bytes), "SourceKeyId": .string(source.arn),
             "KeyId": .string(destination.arn),
             "SourceEncryptionAlgorithm": .string(KeySpec.symmetric),
             "DestinationEncryptionAlgorithm": .string(KeySpec.symmetric),
-            "SourceKeyMaterialId": try source.key.materialID(of: source.version),
+            "SourceKeyMaterialId": try source.materialID(of: sourceVersion),
             "DestinationKeyMaterialId": try destination.materialID(of: moved.version),
         ])
     }
@@ -175,10 +175,10 @@ extension AWSCall {
         try await keys.crypto.checkUse(action, of: reference(to: key), to: use, in: context)
     }
 
-    /// The key and the version that a ciphertext names. If the member names a key, it must be that one.
-    private func origin(of ciphertext: [UInt8], expectedIn member: String, of input: Parameters) async throws -> (
-        key: NamedKey, version: UInt32
-    ) {
+    /// The key that a ciphertext names. If the member names a key, it must be that one.
+    private func origin(of ciphertext: [UInt8], expectedIn member: String, of input: Parameters) async throws
+        -> NamedKey
+    {
         let expected = try input.text(member, length: 1...2048).map {
             try KeyIdentifier(parsing: $0, region: runtime.name)
         }
@@ -192,6 +192,6 @@ extension AWSCall {
             header.placement == (key.key.origin?.source.placement ?? runtime.name).rawValue
         else { throw inaccessibleCiphertext }
         if let expected, try await !isName(expected, of: key) { try await refuse(key, with: .incorrectKey) }
-        return (key, header.version)
+        return key
     }
 }

@@ -49,7 +49,8 @@ extension AWSCall {
         let key = try await details(of: named).key
         var rows: [(position: String, item: JSON)] = []
         for version in key.versions {
-            let rotatedAt = version.number == .first ? nil : version.activatedAt
+            // A merged version was activated in another history, so its date would be out of order.
+            let rotatedAt = version.number == .first || version.madeAs != nil ? nil : version.activatedAt
             guard wantsAll || rotatedAt != nil else { continue }
             let formerOrComing = version.state == .preActive ? "PENDING_ROTATION" : "NON_CURRENT"
             let item = JSON([

@@ -16,6 +16,8 @@ package struct KeyRow: Encodable {
         @Nullable var destroyAfter: String?
         @Nullable var destroyed: String?
         @Nullable var expires: String?
+        /// Nil unless a merge has given the version another number.
+        let madeAs: UInt32?
     }
 
     /// The limits at which the key rotates by itself.
@@ -115,7 +117,8 @@ package struct KeyRow: Encodable {
                 version: $0.number, state: Self.text($0.state), created: Timestamp.text($0.created),
                 activated: Timestamp.text($0.activated), deactivated: Timestamp.text($0.deactivated),
                 compromised: Timestamp.text($0.compromised), destroyAfter: Timestamp.text($0.destroyAfter),
-                destroyed: Timestamp.text($0.destroyed), expires: Timestamp.text($0.expires))
+                destroyed: Timestamp.text($0.destroyed), expires: Timestamp.text($0.expires),
+                madeAs: $0.madeAs == 0 ? nil : $0.madeAs)
         }
     }
 
@@ -168,7 +171,7 @@ package struct KeyRow: Encodable {
             "tags        \(tags.isEmpty ? "-" : tagText)", arn.map { "arn         \($0)" },
             objectId.map { "object id   \($0)" },
             description.map { "description \(TerminalText.line($0))" }, "",
-            Output.table(Self.versionColumns, of: versions),
+            versionTable,
             certificates.map { "\n" + Output.table(KeyCertificateRow.columns, of: $0) },
         ]
         var sections = (kmipObjects ?? []).map(\.text) + (releaseText.map { [$0] } ?? [])
@@ -176,6 +179,12 @@ package struct KeyRow: Encodable {
             sections.append(sealing.map(\.text).joined(separator: "\n"))
         }
         return ([lines.compactMap(\.self).joined(separator: "\n")] + sections).joined(separator: "\n\n")
+    }
+
+    private var versionTable: String {
+        let merged = Column<VersionRow>("made as") { $0.madeAs.map { "\($0)" } ?? "-" }
+        let hasMerged = versions.contains { $0.madeAs != nil }
+        return Output.table(Self.versionColumns + (hasMerged ? [merged] : []), of: versions)
     }
 
     private var rotationText: String {

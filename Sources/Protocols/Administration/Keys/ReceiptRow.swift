@@ -65,11 +65,17 @@ package struct ReceiptRow: Encodable {
     /// Nil unless the key is the copy of a partner's key.
     @Nullable var copyFrom: String?
     @Nullable var copyOf: String?
+    /// Nil unless a merge has given the version another number.
+    let madeAs: UInt32?
+    /// The merged versions that were made as this one's number. Nil for none.
+    let otherVersions: [UInt32]?
 
     package init(_ receipt: Claviger_V1_Receipt) {
         name = receipt.name
         id = Hexadecimal.encode(Array(receipt.keyID))
         version = receipt.version
+        madeAs = receipt.madeAs == 0 ? nil : receipt.madeAs
+        otherVersions = receipt.otherVersions.isEmpty ? nil : receipt.otherVersions
         let copies = receipt.outsideCopies
         exported = receipt.hasOutsideCopies ? copies.exported : "unknown"
         exportCount = copies.exportCount
@@ -118,6 +124,10 @@ package struct ReceiptRow: Encodable {
             imported                          \(origin)
             exported                          \(exportSummary)
             """
+        if let madeAs { text += "\nmade as                           version \(madeAs)" }
+        for other in otherVersions ?? [] {
+            text += "\nnot covered                       version \(other), which was also made as version \(version)"
+        }
         if published != "no" { text += "\ngiven to partners                 \(publicationSummary)" }
         if let copyFrom {
             text += "\ncopy of                           \(copyOf ?? "") at partner \(copyFrom), which is not covered"

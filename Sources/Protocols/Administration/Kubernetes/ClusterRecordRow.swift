@@ -79,15 +79,17 @@ package struct ClusterRecordRow: Encodable {
     private static func warning(about risk: Claviger_V1_ClusterRecord.Risk, of record: Claviger_V1_ClusterRecord)
         -> String?
     {
-        let hasObjects = record.counts.contains { $0.version == risk.version }
-        let subject =
-            "\(record.cluster) \(hasObjects ? "has objects under" : "may write with") version \(risk.version) of "
-            + record.key
+        let isMerged = risk.madeAs != 0
+        let original = isMerged ? risk.madeAs : risk.version
+        let hasObjects = record.counts.contains { $0.version == original }
+        // A record counts by the number in the ciphertexts, which a merged version shares with another one.
+        let relation = isMerged ? "may have objects under" : hasObjects ? "has objects under" : "may write with"
+        let subject = "\(record.cluster) \(relation) version \(risk.version) of \(record.key)"
         guard !risk.decrypts else {
             return "\(subject), which expires at \(Timestamp.text(risk.expires) ?? "-") whatever is recorded: import a "
                 + "new version and rewrite the cluster before that"
         }
-        let option = "\(record.key) --version \(risk.version)"
+        let option = "\(record.key) --version \(risk.state == .archived ? original : risk.version)"
         let lost = "An API server that starts cannot read such objects"
         switch KeyStatus(rawValue: risk.state.rawValue) {
         case .pendingDestruction:

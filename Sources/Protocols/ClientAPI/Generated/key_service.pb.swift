@@ -401,6 +401,9 @@ package nonisolated struct Claviger_V1_KeyVersion: Sendable {
 
   package var compromised: Int64 = 0
 
+  /// The number that its ciphertexts and signatures name, if a merge has given the version another one; otherwise 0.
+  package var madeAs: UInt32 = 0
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -917,6 +920,9 @@ package nonisolated struct Claviger_V1_ClusterRecord: Sendable {
 
     /// The end date of imported material, which no record holds back; 0 for none.
     package var expires: Int64 = 0
+
+    /// As in KeyVersion. Counts go by this number.
+    package var madeAs: UInt32 = 0
 
     package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -1799,7 +1805,7 @@ nonisolated extension Claviger_V1_DecryptBatchResponse.Item: SwiftProtobuf.Messa
 
 nonisolated extension Claviger_V1_KeyVersion: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".KeyVersion"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}number\0\u{1}state\0\u{1}created\0\u{1}activated\0\u{3}destroy_after\0\u{1}expires\0\u{1}destroyed\0\u{1}deactivated\0\u{1}compromised\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}number\0\u{1}state\0\u{1}created\0\u{1}activated\0\u{3}destroy_after\0\u{1}expires\0\u{1}destroyed\0\u{1}deactivated\0\u{1}compromised\0\u{3}made_as\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1816,6 +1822,7 @@ nonisolated extension Claviger_V1_KeyVersion: SwiftProtobuf.Message, SwiftProtob
       case 7: try { try decoder.decodeSingularInt64Field(value: &self.destroyed) }()
       case 8: try { try decoder.decodeSingularInt64Field(value: &self.deactivated) }()
       case 9: try { try decoder.decodeSingularInt64Field(value: &self.compromised) }()
+      case 10: try { try decoder.decodeSingularUInt32Field(value: &self.madeAs) }()
       default: break
       }
     }
@@ -1849,6 +1856,9 @@ nonisolated extension Claviger_V1_KeyVersion: SwiftProtobuf.Message, SwiftProtob
     if self.compromised != 0 {
       try visitor.visitSingularInt64Field(value: self.compromised, fieldNumber: 9)
     }
+    if self.madeAs != 0 {
+      try visitor.visitSingularUInt32Field(value: self.madeAs, fieldNumber: 10)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1862,6 +1872,7 @@ nonisolated extension Claviger_V1_KeyVersion: SwiftProtobuf.Message, SwiftProtob
     if lhs.destroyed != rhs.destroyed {return false}
     if lhs.deactivated != rhs.deactivated {return false}
     if lhs.compromised != rhs.compromised {return false}
+    if lhs.madeAs != rhs.madeAs {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -2813,7 +2824,7 @@ nonisolated extension Claviger_V1_ClusterRecord.Count: SwiftProtobuf.Message, Sw
 
 nonisolated extension Claviger_V1_ClusterRecord.Risk: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = Claviger_V1_ClusterRecord.protoMessageName + ".Risk"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}version\0\u{1}state\0\u{1}decrypts\0\u{3}holds_destruction\0\u{1}expires\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}version\0\u{1}state\0\u{1}decrypts\0\u{3}holds_destruction\0\u{1}expires\0\u{3}made_as\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2826,6 +2837,7 @@ nonisolated extension Claviger_V1_ClusterRecord.Risk: SwiftProtobuf.Message, Swi
       case 3: try { try decoder.decodeSingularBoolField(value: &self.decrypts) }()
       case 4: try { try decoder.decodeSingularBoolField(value: &self.holdsDestruction) }()
       case 5: try { try decoder.decodeSingularInt64Field(value: &self.expires) }()
+      case 6: try { try decoder.decodeSingularUInt32Field(value: &self.madeAs) }()
       default: break
       }
     }
@@ -2847,6 +2859,9 @@ nonisolated extension Claviger_V1_ClusterRecord.Risk: SwiftProtobuf.Message, Swi
     if self.expires != 0 {
       try visitor.visitSingularInt64Field(value: self.expires, fieldNumber: 5)
     }
+    if self.madeAs != 0 {
+      try visitor.visitSingularUInt32Field(value: self.madeAs, fieldNumber: 6)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -2856,6 +2871,7 @@ nonisolated extension Claviger_V1_ClusterRecord.Risk: SwiftProtobuf.Message, Swi
     if lhs.decrypts != rhs.decrypts {return false}
     if lhs.holdsDestruction != rhs.holdsDestruction {return false}
     if lhs.expires != rhs.expires {return false}
+    if lhs.madeAs != rhs.madeAs {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

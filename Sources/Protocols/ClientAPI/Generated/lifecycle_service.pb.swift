@@ -239,6 +239,18 @@ package nonisolated struct Claviger_V1_Receipt: @unchecked Sendable {
     set {_uniqueStorage()._cachesServeUntil = newValue}
   }
 
+  /// As in KeyVersion.
+  package var madeAs: UInt32 {
+    get {_storage._madeAs}
+    set {_uniqueStorage()._madeAs = newValue}
+  }
+
+  /// The merged versions that were made as `version`. The receipt does not cover them.
+  package var otherVersions: [UInt32] {
+    get {_storage._otherVersions}
+    set {_uniqueStorage()._otherVersions = newValue}
+  }
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   /// Who was given a share that opens a backup with the version.
@@ -972,7 +984,7 @@ nonisolated extension Claviger_V1_WipeConfirmation: SwiftProtobuf.Message, Swift
 
 nonisolated extension Claviger_V1_Receipt: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".Receipt"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{3}key_id\0\u{1}version\0\u{3}unusable_since\0\u{3}destroy_after\0\u{1}destroyed\0\u{3}gone_from_stores_since\0\u{3}gone_from_backups_from\0\u{1}holders\0\u{1}custodians\0\u{3}destroyed_before_restore\0\u{3}brought_back\0\u{3}outside_copies\0\u{1}partners\0\u{3}unusable_here_since\0\u{3}gone_from_own_stores_since\0\u{3}gone_from_own_backups_from\0\u{3}longest_cache_age_ms\0\u{3}caches_serve_until\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{3}key_id\0\u{1}version\0\u{3}unusable_since\0\u{3}destroy_after\0\u{1}destroyed\0\u{3}gone_from_stores_since\0\u{3}gone_from_backups_from\0\u{1}holders\0\u{1}custodians\0\u{3}destroyed_before_restore\0\u{3}brought_back\0\u{3}outside_copies\0\u{1}partners\0\u{3}unusable_here_since\0\u{3}gone_from_own_stores_since\0\u{3}gone_from_own_backups_from\0\u{3}longest_cache_age_ms\0\u{3}caches_serve_until\0\u{4}\u{6}made_as\0\u{3}other_versions\0")
 
   fileprivate class _StorageClass {
     var _name: String = String()
@@ -994,6 +1006,8 @@ nonisolated extension Claviger_V1_Receipt: SwiftProtobuf.Message, SwiftProtobuf.
     var _goneFromOwnBackupsFrom: Int64 = 0
     var _longestCacheAgeMs: Int64 = 0
     var _cachesServeUntil: Int64 = 0
+    var _madeAs: UInt32 = 0
+    var _otherVersions: [UInt32] = []
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -1023,6 +1037,8 @@ nonisolated extension Claviger_V1_Receipt: SwiftProtobuf.Message, SwiftProtobuf.
       _goneFromOwnBackupsFrom = source._goneFromOwnBackupsFrom
       _longestCacheAgeMs = source._longestCacheAgeMs
       _cachesServeUntil = source._cachesServeUntil
+      _madeAs = source._madeAs
+      _otherVersions = source._otherVersions
     }
   }
 
@@ -1060,6 +1076,8 @@ nonisolated extension Claviger_V1_Receipt: SwiftProtobuf.Message, SwiftProtobuf.
         case 17: try { try decoder.decodeSingularInt64Field(value: &_storage._goneFromOwnBackupsFrom) }()
         case 18: try { try decoder.decodeSingularInt64Field(value: &_storage._longestCacheAgeMs) }()
         case 19: try { try decoder.decodeSingularInt64Field(value: &_storage._cachesServeUntil) }()
+        case 25: try { try decoder.decodeSingularUInt32Field(value: &_storage._madeAs) }()
+        case 26: try { try decoder.decodeRepeatedUInt32Field(value: &_storage._otherVersions) }()
         default: break
         }
       }
@@ -1129,6 +1147,12 @@ nonisolated extension Claviger_V1_Receipt: SwiftProtobuf.Message, SwiftProtobuf.
       if _storage._cachesServeUntil != 0 {
         try visitor.visitSingularInt64Field(value: _storage._cachesServeUntil, fieldNumber: 19)
       }
+      if _storage._madeAs != 0 {
+        try visitor.visitSingularUInt32Field(value: _storage._madeAs, fieldNumber: 25)
+      }
+      if !_storage._otherVersions.isEmpty {
+        try visitor.visitPackedUInt32Field(value: _storage._otherVersions, fieldNumber: 26)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -1157,6 +1181,8 @@ nonisolated extension Claviger_V1_Receipt: SwiftProtobuf.Message, SwiftProtobuf.
         if _storage._goneFromOwnBackupsFrom != rhs_storage._goneFromOwnBackupsFrom {return false}
         if _storage._longestCacheAgeMs != rhs_storage._longestCacheAgeMs {return false}
         if _storage._cachesServeUntil != rhs_storage._cachesServeUntil {return false}
+        if _storage._madeAs != rhs_storage._madeAs {return false}
+        if _storage._otherVersions != rhs_storage._otherVersions {return false}
         return true
       }
       if !storagesAreEqual {return false}

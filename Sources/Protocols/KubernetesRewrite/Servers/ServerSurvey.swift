@@ -116,11 +116,13 @@ struct ServerSurvey {
         let subject = "the API server on \(name(of: server))"
         let reported = server.metrics.reportedKeys.values
         let behind: [String] = keys.compactMap { key in
-            guard let oldest = reported.compactMap({ key.versions[$0] }).min() else {
+            let versions = reported.compactMap { key.versions[$0] }
+            guard !versions.isEmpty else {
                 return "\(subject) has no KMS provider that reports \(key.name); check its EncryptionConfiguration, "
                     + "and the key and the log of its plugin. After a restore of the key, restart a plugin of 0.2"
             }
-            guard oldest != key.version else { return nil }
+            // A merged version can have a higher number than the primary one.
+            guard let oldest = versions.filter({ $0 != key.version }).min() else { return nil }
             return "\(subject) still uses version \(oldest) of \(key.name), and not \(key.version); if that lasts "
                 + "for two minutes, read the log of its plugin"
         }

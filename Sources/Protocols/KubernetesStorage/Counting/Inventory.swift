@@ -22,7 +22,9 @@ package struct Inventory: Sendable {
     package private(set) var objectCount = 0
     /// How many replaced or deleted values in plaintext a snapshot still contains, by resource.
     package private(set) var earlierPlaintexts: [String: Int] = [:]
-    /// The `key_id`s of each version's objects. Two are enough to show that one of them is not the version's own.
+    /// A version has one `key_id` of its own, and one for each merged version that was made as it.
+    private static let maximumKeyIDs = 16
+    /// The `key_id`s of the objects that name each version, up to `maximumKeyIDs`.
     package private(set) var pluginKeyIDs: [Protection.KeyVersion: Set<String>] = [:]
     /// The ID of the live etcd cluster that has the namespaces. Nil for snapshots.
     var mainEtcdID: UInt64?
@@ -64,7 +66,7 @@ package struct Inventory: Sendable {
         if object == ("namespaces", "kube-system") { clusterUID = InventoryOrigin.uid(ofNamespace: value) }
         var protection = Protection(of: value)
         if let keyID = protection.pluginKeyID.take(), let version = protection.key,
-            pluginKeyIDs[version, default: []].count < 2
+            pluginKeyIDs[version, default: []].count < Self.maximumKeyIDs
         {
             pluginKeyIDs[version, default: []].insert(keyID)
         }

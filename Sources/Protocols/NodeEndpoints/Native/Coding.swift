@@ -59,6 +59,7 @@ extension KeyModel.Key {
             row.deactivated = version.deactivatedAt ?? 0
             row.compromised = version.compromisedAt ?? 0
             row.expires = version.expiry?.date ?? 0
+            row.madeAs = version.madeAs?.rawValue ?? 0
             return row
         }
         for tag in tags { message.tags[tag.key] = tag.value }

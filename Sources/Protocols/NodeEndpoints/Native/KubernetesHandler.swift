@@ -102,12 +102,12 @@ extension RecordedCluster {
     }
 
     private var risks: [Claviger_V1_ClusterRecord.Risk] {
-        let found = Set(record.counts.map(\.version))
-        let writable = key.versions.map(\.number).filter { $0 >= record.neededFrom ?? KeyVersionNumber(.max) }
-        return found.union(writable).sorted().compactMap { number in
+        let missing = Set(record.counts.map(\.version)).subtracting(key.versions.map(\.originalNumber))
+        let needed = key.versions.filter { record.needs($0.originalNumber) }
+        let ofPresent = needed.compactMap { version -> Claviger_V1_ClusterRecord.Risk? in
             var risk = Claviger_V1_ClusterRecord.Risk()
-            risk.version = number.rawValue
-            guard let version = key.version(number) else { return risk }
+            risk.version = version.number.rawValue
+            risk.madeAs = version.madeAs?.rawValue ?? 0
             risk.state = key.state(of: version)
             risk.decrypts = [.pending, .active, .deactivated].contains(risk.state)
             if risk.decrypts, !key.isEnabled {
@@ -118,6 +118,7 @@ extension RecordedCluster {
             risk.expires = version.state == .destroyed ? 0 : version.expiry?.date ?? 0
             return risk.decrypts && risk.expires == 0 ? nil : risk
         }
+        return ofPresent + missing.sorted().map { number in .with { $0.version = number.rawValue } }
     }
 }
 

@@ -138,6 +138,8 @@ package struct LifecycleHandler: NativeHandler {
         reply.goneFromOwnBackupsFrom = receipt.goneFromOwnBackups ?? 0
         reply.longestCacheAgeMs = found.caches?.longestAge ?? 0
         reply.cachesServeUntil = found.cachesServeUntil ?? 0
+        reply.madeAs = version.madeAs?.rawValue ?? 0
+        reply.otherVersions = found.otherVersions.map(\.rawValue)
         return reply
     }
 

@@ -175,7 +175,8 @@ package struct OperationsHandler: NativeHandler {
         let source = DecryptRequest(
             ciphertext: Array(request.source.ciphertext), context: request.source.context.pairs,
             allowsCompromised: request.source.allowCompromised, placement: request.source.placement)
-        return try await service.reEncrypt(source, from: request.source.key, to: use.key, in: use.context).message
+        return try await service.reEncrypt(source, from: request.source.key, to: use.key, in: use.context).output
+            .message
     }
 
     private func importKey(_ request: Claviger_V1_ImportKeyRequest, _ use: Use) async throws(KMSError) -> any Message {

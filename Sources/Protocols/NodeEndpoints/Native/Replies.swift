@@ -119,5 +119,6 @@ extension KeyModel.Key: ProtobufWritable {
         writer.signed(7, version.destruction?.destroyedAt ?? 0)
         writer.signed(8, version.deactivatedAt ?? 0)
         writer.signed(9, version.compromisedAt ?? 0)
+        writer.unsigned(10, UInt64(version.madeAs?.rawValue ?? 0))
     }
 }

@@ -126,7 +126,7 @@ extension KeyVersion {
         message.number = number.rawValue
         message.created = createdInVaultAt ?? createdAt
         message.destroyed = state.isEnding
-        message.fromVault = isFromVault
+        message.fromVault = isNumberedAsInVault
         return message
     }
 }

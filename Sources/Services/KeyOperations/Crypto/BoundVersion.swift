@@ -9,6 +9,9 @@ final class BoundVersion {
     let associatedData: AssociatedData
     private(set) lazy var keyName = admitted.key.name.description
 
+    /// Whether the header of this version's ciphertexts is also that of another version's.
+    var isAmbiguous: Bool { !admitted.key.versions(madeAs: version.originalNumber).isEmpty }
+
     init(_ version: OpenVersion, of admitted: AdmittedKey, associatedData: AssociatedData) {
         self.version = version
         self.admitted = admitted

@@ -69,7 +69,9 @@ package struct CryptoBatch {
                 bound = shared.bound
             } else {
                 bound = try service.admit(request, on: lane, call: &call)
-                if !isSingle { lastDecryption = Admission(request: request, call: call, bound: bound) }
+                if !isSingle, !bound.isAmbiguous {
+                    lastDecryption = Admission(request: request, call: call, bound: bound)
+                }
             }
             return try service.open(request, under: bound, on: lane, call: &call)
         }

@@ -90,10 +90,10 @@ extension CryptoService {
     }
 
     /// Moves a ciphertext to `key`. Each side is decided by its own placement, which this node must hold, and gets its
-    /// own record. Unless `source` is empty, a ciphertext of another key is refused.
+    /// own record. Unless `source` is empty, a ciphertext of another key is refused. `sourceVersion` has opened it.
     package func reEncrypt(
         _ request: DecryptRequest, from source: String, to key: KeyReference, in context: RequestContext
-    ) async throws(KMSError) -> KeyOutput {
+    ) async throws(KMSError) -> (output: KeyOutput, sourceVersion: UInt32) {
         try await uses.serve([.reEncryptFrom, .reEncryptTo], in: context) { calls in
             var expecting = request
             expecting.expectedKey = source
@@ -108,7 +108,7 @@ extension CryptoService {
                 defer { opened.plaintext.wipe() }
                 calls[0].record.bytesOut = 0
                 let sealed = try seal(opened.plaintext, with: version, of: target, on: lane, call: &calls[1])
-                return KeyOutput(bytes: sealed.ciphertext, version: sealed.version)
+                return (KeyOutput(bytes: sealed.ciphertext, version: sealed.version), opened.version)
             }
         }
     }

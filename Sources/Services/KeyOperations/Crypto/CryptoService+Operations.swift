@@ -189,7 +189,10 @@ extension CryptoService {
     private func explainMismatch(
         _ key: KeyReference, of admitted: AdmittedKey, bytes: Int, at time: Int64, _ isValid: @escaping Primitive<Bool>
     ) async throws(KMSError) -> SignatureVerdict.Finding {
-        guard key.version == 0 else { return .invalid(untried: []) }
+        guard key.version == 0 else {
+            let merged = admitted.key.versions(madeAs: KeyVersionNumber(key.version))
+            return .invalid(untried: merged.filter { !$0.hasReadableMaterial(at: time) }.map(\.number.rawValue))
+        }
         let type = admitted.key.algorithm.keyType
         var untried: [UInt32] = []
         for number in admitted.key.versions.reversed().map(\.number) {
@@ -199,8 +202,7 @@ extension CryptoService {
                 let obstacle = present.obstacle(
                     to: .process, version: number, at: time, allowingCompromised: key.allowsCompromised)
             else { continue }
-            let hasExpired = version.expiry.map { time >= $0.date } ?? false
-            guard version.wrapped != nil, !hasExpired else {
+            guard version.hasReadableMaterial(at: time) else {
                 untried.append(number.rawValue)
                 continue
             }

@@ -77,7 +77,7 @@ package struct CryptoService: Sendable {
         try open(request, under: admit(request, on: lane, call: &call), on: lane, call: &call)
     }
 
-    /// Makes every check of a decryption that needs no more of the ciphertext than its header.
+    /// Makes every check of a decryption. It needs only the ciphertext's header, unless the version is ambiguous.
     func admit(_ request: DecryptRequest, on lane: CryptoLane, call: inout Call) throws(KMSError) -> BoundVersion {
         call.record.bytesIn = UInt64(request.ciphertext.count)
         let (address, number) = try self.address(of: request)
@@ -87,8 +87,10 @@ package struct CryptoService: Sendable {
             number <= admitted.key.versions.count || admitted.key.origin != nil
             || call.context.confirmation != .confirmed
         guard number > 0, mayExist else { throw KMSError.ciphertextRejected }
+        let maker = try uses.maker(
+            ofCiphertext: request.ciphertext, named: number, of: admitted, on: lane, at: call.time)
         let version = try uses.unwrap(
-            number, of: admitted, to: .process, allowingCompromised: request.allowsCompromised, call: &call)
+            maker, of: admitted, to: .process, allowingCompromised: request.allowsCompromised, call: &call)
         guard request.expectedKey.isEmpty || core.isName(request.expectedKey, of: admitted.key, call: &call) else {
             // This key's auditor may have no right to know the other key's name.
             call.record.effect = .use(.otherKeyExpected)

@@ -17,14 +17,22 @@ extension KeyUses {
         return reference.version != 0 || usable.isEmpty ? [reference.version] : usable.map(\.rawValue)
     }
 
-    /// Tries the named version, or else every usable one from the newest, until one does not reject the input. Each try
-    /// takes a turn of its own in the queue.
+    /// Tries the named version and those made as it, or else every usable one from the newest, until one does not
+    /// reject the input. Each try takes a turn of its own in the queue.
     func firstMatch<Value: Sendable>(
         _ key: KeyReference, of admitted: AdmittedKey, bytes: Int, call: inout Call,
         _ primitive: @escaping Primitive<Value>
     ) async throws(KMSError) -> (version: UInt32, value: Value)? {
         var tried = key
-        for number in candidates(for: key, of: admitted.key, at: call.time) {
+        let (name, type) = (admitted.key.name, admitted.key.algorithm.keyType)
+        tried.version = try await maker(named: key.version, of: admitted, at: call.time) {
+            version async throws(KMSError) in
+            try await WorkerPool.operations.run(for: name, cost: type.cost(forBytes: bytes)) { _ in
+                _ = try primitive(type, version.secret)
+                return true
+            }
+        }
+        for number in candidates(for: tried, of: admitted.key, at: call.time) {
             tried.version = number
             do {
                 let (version, value) = try await compute(

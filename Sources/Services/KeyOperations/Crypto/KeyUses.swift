@@ -15,9 +15,11 @@ package struct AdmittedKey: Sendable {
     let now: UInt64
 }
 
-/// A version whose state allows the use, with its material.
+/// A version with its material. `KeyUses.unwrap` gives one only if its state allows the use.
 package struct OpenVersion: Sendable {
     package let number: KeyVersionNumber
+    /// The number that its ciphertexts, signatures and MACs name.
+    package let originalNumber: KeyVersionNumber
     let use: KeyUse
     let isCompromised: Bool
     package let secret: SharedSecret
@@ -159,8 +161,18 @@ package final class KeyUses: Sendable {
             let reason = obstacle.map { KMSError.Reason($0) } ?? .versionUnknown
             throw KMSError(reason: reason, "version \(number) of the key may not \(verb) now: \(why)")
         }
-        let secret = try core.materials.secret(part, of: version, in: key, at: admitted.runtime, now: admitted.now)
-        return OpenVersion(number: number, use: use, isCompromised: version.state == .compromised, secret: secret)
+        return try open(version, of: admitted, to: use, part: part)
+    }
+
+    /// The material of a version, whatever its state.
+    func open(_ version: KeyVersion, of admitted: AdmittedKey, to use: KeyUse, part: VersionPart) throws(KMSError)
+        -> OpenVersion
+    {
+        let secret = try core.materials.secret(
+            part, of: version, in: admitted.key, at: admitted.runtime, now: admitted.now)
+        return OpenVersion(
+            number: version.number, originalNumber: version.originalNumber, use: use,
+            isCompromised: version.state == .compromised, secret: secret)
     }
 
     /// What binds a ciphertext to its version and to the call's context. A copy binds as its owner does, so that each
@@ -171,7 +183,7 @@ package final class KeyUses: Sendable {
             cluster: key.origin?.cluster ?? core.clusterID,
             placement: (key.origin?.source.placement ?? key.placement).rawValue,
             tenant: (key.origin?.source.tenant ?? key.tenant).rawValue, keyID: key.id.bytes,
-            version: version.number.rawValue, context: admitted.context)
+            version: version.originalNumber.rawValue, context: admitted.context)
     }
 
     /// Lends a cipher to a call that does not wait meanwhile.

@@ -74,6 +74,6 @@ package struct ClusterInspection: Hashable, Sendable {
 extension Key {
     /// The version that was primary just before this time, or the first one of a younger key.
     fileprivate func primary(at time: Int64) -> KeyVersionNumber {
-        versions.last { $0.number <= primary && $0.activatedAt ?? .max < time }?.number ?? .first
+        versions.last { $0.number <= primary && $0.madeAs == nil && $0.activatedAt ?? .max < time }?.number ?? .first
     }
 }

@@ -86,8 +86,11 @@ package struct LifecycleService: Sendable {
             let (runtime, seen) = try await core.admitToChange(of: text, expecting: expected, call: &call)
             let all = try await self.survey(seen, at: runtime, in: context)
             try KeyStateMachine.checkFloor(floor, of: all.key)
-            let hit = all.usage.callers.filter { $0.version < floor && $0.version >= all.key.floor }
-            let archived = all.key.versions(archivedBy: floor)
+            let hit = all.usage.callers.filter { caller in
+                let number = all.key.originalNumber(of: caller.version)
+                return number < floor && number >= all.key.floor
+            }
+            let archived = all.key.versions(archivedBy: floor).map(all.key.originalNumber)
             let survey = UsageSurvey(
                 key: all.key, usage: KeyUsage(key: seen.id, callers: hit), silent: all.silent,
                 silentPartners: all.silentPartners,

@@ -29,7 +29,7 @@ package struct RotationService: Sendable {
             let key = runtime.view.key(seen.id)?.key ?? seen
             let added = try await addVersion(
                 to: key, expected: expected, at: runtime, idempotencyKey: idempotencyKey, call: &call)
-            guard let newest = added.value.versions.last?.number else {
+            guard let newest = added.value.newestOwnVersion?.number else {
                 throw KMSError(.internalError, "no version was added")
             }
             call.record.keyVersion = newest.rawValue

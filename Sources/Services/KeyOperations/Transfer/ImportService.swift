@@ -79,7 +79,7 @@ package struct ImportService: Sendable {
             let added = try await add(
                 material, from: given, to: key, expected: expected, at: runtime, idempotencyKey: idempotencyKey,
                 call: &calls[0])
-            guard let newest = added.value.versions.last?.number else {
+            guard let newest = added.value.newestOwnVersion?.number else {
                 throw KMSError(.internalError, "no version was added")
             }
             calls[0].record.keyVersion = newest.rawValue
@@ -147,7 +147,7 @@ package struct ImportService: Sendable {
     ) throws(KMSError) -> Written<Key> {
         record.keyVersion = twin.number.rawValue
         record.effect = .key(.materialPresent(in: twin.number))
-        let isNewest = twin.number == key.versions.last?.number && [.active, .preActive].contains(twin.state)
+        let isNewest = twin.number == key.newestOwnVersion?.number && [.active, .preActive].contains(twin.state)
         guard key.isEnabled, isNewest, twin.expiry?.date == given.expiresAt else {
             let remark = twin.compromisedAt == nil ? "" : ", which is compromised"
             throw KMSError(

@@ -21,7 +21,7 @@ extension TransitService {
             guard let key else { return MigratedKey(key: nil, fingerprints: [:], deletedVersions: deleted) }
             call.record.keyID = key.id.bytes
             var fingerprints: [KeyVersionNumber: [UInt8]] = [:]
-            for version in key.versions where version.isFromVault && version.wrapped != nil {
+            for version in key.versions where version.isNumberedAsInVault && version.wrapped != nil {
                 let material = try core.materials.secret(of: version, in: key, at: runtime, now: monotonicNow())
                 fingerprints[version.number] = try await keys.imports.fingerprint(
                     of: material, as: key.algorithm, for: key.name)

@@ -20,9 +20,13 @@ package struct TransitKey: Sendable {
         rotation = RotationPolicy(of: key, tenant: runtime.view.tenant(key.tenant))
     }
 
-    /// The versions from the floor to the primary one that are neither destroyed nor scheduled for that.
+    /// The versions from the floor to the primary one, and later ones that a merge or a restore has added. None of
+    /// them is destroyed or scheduled for that.
     package var versions: [KeyVersion] {
-        key.versions.filter { $0.number >= key.floor && $0.number <= key.primary && !$0.state.isEnding }
+        key.versions.filter { version in
+            let isPresent = version.number <= key.primary ? !version.state.isEnding : version.state == .deactivated
+            return isPresent && version.originalNumber >= key.floor
+        }
     }
 }
 

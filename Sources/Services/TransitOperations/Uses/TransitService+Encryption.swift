@@ -160,10 +160,19 @@ extension TransitService {
     {
         let bytes = item.sealed.bytes
         call.record.bytesIn = UInt64(bytes.count)
-        let version = try open(item.sealed.version, of: admitted, for: "ciphertext", call: &call)
+        let type = admitted.key.algorithm.keyType
+        let maker = try await uses.maker(named: item.sealed.version, of: admitted, at: call.time) {
+            version async throws(KMSError) in
+            try await compute(type, bytes: bytes.count, for: admitted.key.name) {
+                var plaintext = try decrypt(bytes, binding: item.binding, with: version, of: admitted)
+                plaintext.wipe()
+                return true
+            }
+        }
+        let version = try open(maker, of: admitted, for: "ciphertext", call: &call)
         let plaintext: [UInt8]
         do throws(KMSError) {
-            plaintext = try await compute(admitted.key.algorithm.keyType, bytes: bytes.count, for: admitted.key.name) {
+            plaintext = try await compute(type, bytes: bytes.count, for: admitted.key.name) {
                 try decrypt(bytes, binding: item.binding, with: version, of: admitted)
             }
         } catch {

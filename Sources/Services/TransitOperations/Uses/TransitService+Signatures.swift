@@ -34,7 +34,7 @@ extension TransitService {
         }
     }
 
-    /// Checks each signature with the version that it names.
+    /// Checks each signature with the version that it names, or one that was made as that.
     package func verify(
         signatures items: TransitBatch<SignedMessage>, options: SignatureOptions, with name: TransitKeyName,
         in context: RequestContext
@@ -44,11 +44,9 @@ extension TransitService {
             let type = admitted.key.algorithm.keyType
             let input = try options.input(item.message, for: type, isVerifying: true)
             try options.requireForm(of: item.proof.bytes, for: type)
-            let version = try open(item.proof.version, of: admitted, for: "signature", call: &calls[0])
-            let isValid = try await compute(type, bytes: item.message.count, for: name.key) {
-                try type.privateKey(version.secret).publicKey().isValid(item.proof.bytes, of: input)
+            return try await check(item, "signature", as: type, part: .material, of: admitted, call: &calls[0]) {
+                try type.privateKey($0).publicKey().isValid(item.proof.bytes, of: input)
             }
-            return note(isValid: isValid, item, checkedBy: version, of: admitted, call: &calls[0])
         }
     }
 
@@ -75,18 +73,16 @@ extension TransitService {
         }
     }
 
-    /// Checks each HMAC with the version that it names.
+    /// Checks each HMAC with the version that it names, or one that was made as that.
     package func verify(
         hmacs items: TransitBatch<SignedMessage>, hash: DigestAlgorithm, with name: TransitKeyName,
         in context: RequestContext
     ) async throws(KMSError) -> TransitBatch<Bool> {
         try await uses.serveEach(items, of: name.key, as: [.verifyMac], in: context) { item, calls in
             let admitted = try await admit(to: name, call: &calls[0]) { _ in nil }
-            let version = try open(item.proof.version, of: admitted, part: .macKey, for: "HMAC", call: &calls[0])
-            let isValid = try await compute(.hmac(.sha256), bytes: item.message.count, for: name.key) {
-                try hash.isValid(item.proof.bytes, of: item.message, key: version.secret)
+            return try await check(item, "HMAC", as: .hmac(.sha256), part: .macKey, of: admitted, call: &calls[0]) {
+                try hash.isValid(item.proof.bytes, of: item.message, key: $0)
             }
-            return note(isValid: isValid, item, checkedBy: version, of: admitted, call: &calls[0])
         }
     }
 
@@ -116,13 +112,20 @@ extension TransitService {
         call.record.bytesIn = UInt64(message.count)
         call.record.bytesOut = UInt64(output.count)
         uses.noteUse(of: version, in: admitted.key, bytes: message.count, call: &call)
-        return VersionedBytes(version: version.number.rawValue, bytes: output)
+        return VersionedBytes(version: version.originalNumber.rawValue, bytes: output)
     }
 
-    private func note(
-        isValid: Bool, _ item: SignedMessage, checkedBy version: OpenVersion, of admitted: AdmittedKey,
-        call: inout Call
-    ) -> Bool {
+    /// Checks a signature or an HMAC. `noun` says which of them.
+    private func check(
+        _ item: SignedMessage, _ noun: String, as type: KeyType, part: VersionPart, of admitted: AdmittedKey,
+        call: inout Call, with primitive: @escaping @Sendable (SharedSecret) throws -> Bool
+    ) async throws(KMSError) -> Bool {
+        func fits(_ version: OpenVersion) async throws(KMSError) -> Bool {
+            try await compute(type, bytes: item.message.count, for: admitted.key.name) { try primitive(version.secret) }
+        }
+        let maker = try await uses.maker(named: item.proof.version, of: admitted, part: part, at: call.time, fits: fits)
+        let version = try open(maker, of: admitted, part: part, for: noun, call: &call)
+        let isValid = try await fits(version)
         call.record.bytesIn = UInt64(item.message.count)
         if isValid {
             uses.noteUse(of: version, in: admitted.key, bytes: item.message.count, call: &call)

@@ -79,7 +79,7 @@ extension TransitService {
     func open(
         _ number: UInt32, of admitted: AdmittedKey, part: VersionPart = .material, for noun: String, call: inout Call
     ) throws(KMSError) -> OpenVersion {
-        guard number >= admitted.key.floor.rawValue else {
+        guard admitted.key.originalNumber(of: KeyVersionNumber(number)) >= admitted.key.floor else {
             call.record.keyVersion = number
             throw KMSError(reason: .belowFloor, "\(noun) version is disallowed by policy (too old)")
         }

@@ -184,7 +184,7 @@ function properties(key) {
 
 /** @param {Key} key */
 function versionTable({ versions, primaryVersion, clusters = [] }) {
-  /** @type {[string, Exclude<keyof Version, "version" | "state">][]} */
+  /** @type {[string, Exclude<keyof Version, "version" | "state" | "madeAs">][]} */
   const times = [
     ["Created", "created"],
     ["Activated", "activated"],
@@ -195,7 +195,8 @@ function versionTable({ versions, primaryVersion, clusters = [] }) {
     ["Destroyed", "destroyed"],
   ];
   /** @param {Version} row */
-  const users = ({ version }) => clusters.filter((record) => needs(record, version)).map(({ cluster }) => cluster);
+  const users = ({ version, madeAs }) =>
+    clusters.filter((record) => needs(record, madeAs ?? version)).map(({ cluster }) => cluster);
   /** @type {import("../lib/table.js").Column<Version>[]} */
   const columns = [
     {
@@ -208,6 +209,7 @@ function versionTable({ versions, primaryVersion, clusters = [] }) {
   for (const [title, name] of times) {
     if (versions.some((row) => row[name])) columns.push({ title, kind: "nowrap", cell: (row) => moment(row[name]) });
   }
+  if (versions.some((row) => row.madeAs)) columns.push({ title: "Made as", cell: (row) => row.madeAs ?? absent() });
   if (clusters.length > 0) columns.push({ title: "Needed by", cell: (row) => listed(users(row)) || absent() });
   return pagedTable({ label: "Versions", columns, fetchPage: pagesOf([...versions].reverse(), ROWS), empty: null });
 }

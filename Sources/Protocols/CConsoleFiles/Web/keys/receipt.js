@@ -62,6 +62,8 @@ function describe(receipt) {
     );
   const dates = facts([
     ["Version", receipt.version],
+    ["Made as", receipt.madeAs],
+    ["Also made as this version, and not covered", receipt.otherVersions?.join(", ")],
     ["Unusable since", receipt.partners.length > 0 ? dateOrOpen(receipt.unusableSince) : moment(receipt.unusableSince)],
     [
       "Destroyed",

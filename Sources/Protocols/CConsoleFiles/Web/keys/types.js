@@ -12,6 +12,7 @@
  * @property {Time} destroyAfter
  * @property {Time} destroyed
  * @property {Time} expires
+ * @property {number} [madeAs]
  */
 /**
  * @typedef {object} Cluster
@@ -117,6 +118,8 @@
  * @property {Time} goneFromBackupsFrom
  * @property {boolean} cached
  * @property {Time} cachesMayServeUntil
+ * @property {number} [madeAs]
+ * @property {number[]} [otherVersions]
  * @property {Time} destroyedBeforeRestore
  * @property {Time} broughtBack
  * @property {(Wipe & {node: string, incarnation: number, region: string})[]} holders
