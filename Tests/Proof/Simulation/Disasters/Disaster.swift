@@ -48,6 +48,10 @@ struct Disaster {
     var interferences: [GroupID: Int] = [:]
     /// By group, the oldest first.
     var backups: [GroupID: [SimulatedBackup]] = [:]
+    /// By group and by the name of a backup or a remnant: the commands that led to its rows.
+    var ancestries: [GroupID: [String: Set<LogPosition>]] = [:]
+    /// By group: copies of the rows from earlier moments.
+    var samples: [GroupID: [TrailSample]] = [:]
     /// Whether a group that has a backup gets no further one.
     var areBackupsStopped = false
     /// The groups in which a new epoch was begun to overtake a load.
@@ -70,7 +74,7 @@ struct SimulatedBackup {
             generation: image.placement?.generation ?? 0, term: image.position.term.rawValue,
             index: image.position.index.rawValue)
         origin = Restoration.Origin(
-            backup: "b\(position.generation)-\(position.term)-\(position.index)", group: group.rawValue,
+            backup: "b\(position.generation)t\(position.term)i\(position.index)", group: group.rawValue,
             position: position, time: 0)
     }
 

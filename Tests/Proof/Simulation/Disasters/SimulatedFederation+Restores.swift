@@ -17,6 +17,7 @@ extension SimulatedFederation {
     func makeBackups() {
         guard pendingDisaster != nil || phase == .trouble else { return }
         schedule(at: now + random.milliseconds(300..<1500)) { self.makeBackups() }
+        sampleTrails()
         for placement in plan.placements {
             let group = placement.group
             guard let leader = leader(of: group), let wrapper = wrapper(at: leader, group), wrapper.opensAllTenantKeys,
@@ -28,6 +29,7 @@ extension SimulatedFederation {
             do {
                 let backup = try SimulatedBackup(of: wrapper.view, group: group, in: leader.disk.store)
                 disaster.backups[group] = older + [backup]
+                disaster.ancestries[group, default: [:]][backup.name] = sample(of: group, at: leader)?.ancestry
             } catch {
                 checker.fail("I44", "\(leader.name) cannot make a backup: \(error)")
             }

@@ -71,6 +71,7 @@ final class GroupHistory {
     var discardedThrough = LogIndex.zero
 
     var leaders: [Term: ReplicaID] = [:]
+    var marks: [Term: MarkID] = [:]
     var appended: [LogPosition: Appended] = [:]
     /// By index: what was applied anywhere.
     var applied: [LogIndex: Known] = [:]

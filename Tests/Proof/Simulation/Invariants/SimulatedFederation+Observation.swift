@@ -57,7 +57,10 @@ extension SimulatedFederation {
                     events.note(.digestsCompared)
                 }
             }
-            if new.applied > old.applied { observeKeys(of: published.group, at: node) }
+            if new.applied > old.applied {
+                checkMark(of: published.group, at: node)
+                observeKeys(of: published.group, at: node)
+            }
             if new.freshAt != old.freshAt {
                 checkFreshnessIsOfItsHistory(published, at: node)
                 checker.freshnessIsTrue(

@@ -160,6 +160,7 @@ package enum RareEvent: Int, Hashable, Sendable, CaseIterable {
     case keysRestoredInPart, versionReturned
     case remnantWritten, remnantHadUnappliedKey, remnantHadLostVersion, remnantAwaitedVoters, remnantErased
     case remnantGivenUp
+    case trailContained, trailLackedWrite
     case auditRowWritten, auditRowNotRepeated, auditGapNoted
     case retentionShortened, pruneApproved
     case versionDelivered, rotationAwaitedPartner, lateAnswerRefused, keyWithheld, ownerEndedLease, leaseEndedByCount

@@ -11,7 +11,7 @@ struct DisasterTests {
             [
                 .placementRecovered, .directoryRecovered, .diskReturned, .abandonedWriteAcknowledged, .nodeFenced,
                 .fenceRemembered, .lostNodeReplaced, .changesRedone, .heldPlacementOpened, .auditRowWritten,
-                .auditRowNotRepeated, .auditGapNoted,
+                .auditRowNotRepeated, .auditGapNoted, .trailContained, .trailLackedWrite,
             ]
         ),
         (
