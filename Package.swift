@@ -275,7 +275,7 @@ let package = Package(
             dependencies: [
                 "Sovereignty", "CCrashDisk", "Raft", "KeyModel", "Wire", "KeyCrypto", "Audit", "Storage", "Peering",
                 "Cluster",
-                "KeyReplication", "Bytes", "DataKeyCaching", "Addressing",
+                "KeyReplication", "Bytes", "DataKeyCaching", "Addressing", "RecoveryPlanning",
             ]),
 
         // 7: protocols
@@ -674,6 +674,7 @@ let package = Package(
                 protobuf, crypto, "TraceContext",
             ],
             exclude: ["interop"]),
+        .testTarget(name: "RecoveryPlanningTests", dependencies: ["KeyModel", "RecoveryPlanning"]),
         .testTarget(
             name: "SimulationTests",
             dependencies: ["Raft", "KeyModel", "Audit", "Simulation", "TestSupport", "InMemoryTables"],

@@ -1,0 +1,174 @@
+import KeyModel
+import RecoveryPlanning
+import Testing
+
+@Suite("What a plan needs of a person")
+struct PlanNeedTests {
+    private static let levelWithoutMarks = FeatureLevel.markedHistories - 1
+
+    // MARK: Nodes
+
+    @Test func `a silent node never counts as empty, so it holds a restore up`() {
+        let facts = DisasterFacts.with {
+            $0.emptyHolders()
+            $0.lose("c")
+            $0.add(.backup, .notCompared)
+        }
+        #expect(facts.plan.needs == [.startNode("c", neededBy: ["eu"])])
+        #expect(facts.plan.readySteps.isEmpty)
+    }
+
+    @Test func `a disk of another federation is salvaged`() {
+        let facts = DisasterFacts.with { $0.lose("c", as: .foreign) }
+        #expect(facts.plan.needs == [.salvage(node: "c")])
+    }
+
+    @Test func `a program that keeps no remnants neither rejoins nor is fenced`() {
+        let facts = DisasterFacts.with {
+            $0.lose("d", as: .fenced)
+            $0.eu.group.stop("c", as: .diverged)
+            for name in ["c", "d"] { $0[node: name].highestLevel = Self.levelWithoutMarks }
+        }
+        #expect(facts.plan.needs == [.upgradeNode("c"), .upgradeNode("d")])
+        #expect(facts.plan.entries.isEmpty)
+    }
+
+    // MARK: The directory
+
+    @Test func `without any directory the federation is set up again`() {
+        let facts = DisasterFacts.with {
+            $0.lose("a", "b", "c", "d", as: .foreign)
+            $0.lose("e")
+        }
+        #expect(facts.plan.needs.first == .setUp(absent: ["e"]))
+        #expect(facts.plan.entries.isEmpty)
+    }
+
+    @Test(arguments: [-1, 1] as [Int64])
+    func `the directory is not recovered at a node with a wrong date`(sign: Int64) {
+        var facts = DisasterFacts.with {
+            $0.lose("b", "c", "d", "e")
+            $0[node: "a"].clockOffset = sign * DisasterPlan.clockTolerance
+        }
+        #expect(facts.plan.readySteps.map(\.node) == ["a"])
+        facts[node: "a"].clockOffset += sign
+        #expect(facts.plan.needs.first == .setClock(node: "a"))
+        #expect(facts.plan.readySteps.isEmpty)
+    }
+
+    @Test func `nothing is done in a group with two leaders`() {
+        var facts = DisasterFacts.with {
+            $0.add(.remnant, .open)
+            $0.directory.hasRivalLeaders = true
+        }
+        #expect(facts.plan.needs == [.network(nil)])
+        #expect(facts.plan.readySteps.isEmpty)
+        facts.directory.hasRivalLeaders = false
+        facts.eu.group.hasRivalLeaders = true
+        #expect(facts.plan.needs == [.network("eu")])
+        #expect(facts.plan.entries.isEmpty)
+    }
+
+    // MARK: The base
+
+    @Test func `a placement without its data needs backups`() {
+        let lost = DisasterFacts.with { $0.emptyHolders() }
+        let setUpAgain = DisasterFacts.with { $0.eu.awaitsRestore = true }
+        let halfLoaded = DisasterFacts.with { $0.eu.rows?.stage = .loading }
+        for facts in [lost, setUpAgain, halfLoaded] { #expect(facts.plan.needs == [.backups("eu")]) }
+    }
+
+    @Test func `the operator chooses between histories that have nothing in common`() {
+        var facts = DisasterFacts.with {
+            $0.add(.backup, .open) { $0.isUnrelated = true }
+            $0.eu.rows?.openSources = [.backup]
+        }
+        #expect(facts.plan.needs == [.base("eu", among: [.backup])])
+        #expect(facts.plan.entries.isEmpty)
+        facts.orders.base = .serving
+        #expect(facts.plan.readySteps == [.merge("eu", .backup)])
+    }
+
+    @Test func `a plan never raises the feature level for a restore or a merge`() {
+        let restore = DisasterFacts.with {
+            $0.emptyHolders()
+            $0.featureLevel = Self.levelWithoutMarks
+            $0.add(.backup, .notCompared) { $0.featureLevel = FeatureLevel.markedHistories }
+        }
+        let merge = DisasterFacts.with {
+            $0.eu.rows?.featureLevel = Self.levelWithoutMarks
+            $0.add(.remnant, .unknownAndNeeded)
+            $0.orders.merged = [.remnant]
+        }
+        for facts in [restore, merge] {
+            #expect(facts.plan.needs == [.upgrade("eu", absent: [])])
+            #expect(facts.plan.entries.isEmpty)
+        }
+    }
+
+    // MARK: Sources
+
+    @Test func `a source that is on record or named must be at hand`() {
+        let recorded = DisasterFacts.with { $0.eu.rows?.openSources = [.backup] }
+        let merged = DisasterFacts.with { $0.orders.merged = [.backup] }
+        let base = DisasterFacts.with { $0.orders.base = .source(.backup) }
+        for facts in [recorded, merged, base] { #expect(facts.plan.needs == [.source("eu", .backup)]) }
+    }
+
+    @Test func `an old remnant with keys of its own must be named`() {
+        let facts = DisasterFacts.with { $0.add(.remnant, .unknownAndNeeded) }
+        #expect(facts.plan.needs == [.naming("eu", .remnant)])
+        #expect(facts.plan.entries.isEmpty)
+    }
+
+    @Test func `what a merge has left is not merged again unasked`() {
+        let facts = DisasterFacts.with { $0.add(.remnant, .partlyMerged) }
+        #expect(facts.plan.needs == [.leftover("eu", .remnant)])
+        #expect(facts.plan.entries.isEmpty)
+    }
+
+    @Test func `a remnant that cannot be written is not waited for`() {
+        let facts = DisasterFacts.with {
+            $0.eu.group.stop("b", as: .kept)
+            $0.add(.remnant, .broken)
+        }
+        #expect(facts.plan.needs == [.brokenRemnant("eu", node: "b")])
+        #expect(facts.plan.waits.isEmpty)
+    }
+
+    @Test func `without marks a later history stays with its node`() {
+        let facts = DisasterFacts.with {
+            $0.eu.rows?.featureLevel = Self.levelWithoutMarks
+            $0.eu.group.stop("b", as: .kept)
+            $0.eu.group.advance("b", to: .at(5, term: 2))
+        }
+        #expect(facts.plan.needs == [.laterHistory("eu", node: "b")])
+    }
+
+    @Test func `only an operator ends a hold or a warning`() {
+        let held = DisasterFacts.with { $0.eu.rows?.stage = .held }
+        let warned = DisasterFacts.with { $0.eu.rows?.openWarnings = 3 }
+        #expect(held.plan.needs == [.open("eu", warnings: 0)])
+        #expect(warned.plan.needs == [.open("eu", warnings: 3)])
+    }
+
+    // MARK: Obstacles
+
+    private static let restore = PlanStep.restore("eu", from: .backup, replaces: false)
+    static let obstacles: [PlanNeed] = [
+        .shares("eu", backup: "b1", node: "a", required: 2), .approvals("eu", detail: "0 of 2"), .copyOrOriginal("eu"),
+        .refusal(restore, detail: "the disk is full"),
+    ]
+
+    @Test(arguments: obstacles)
+    func `what a step has turned out to wait for takes its place`(obstacle: PlanNeed) {
+        let facts = DisasterFacts.with {
+            $0.emptyHolders()
+            $0.add(.backup, .notCompared)
+            $0.obstacles[Self.restore] = obstacle
+        }
+        #expect(facts.plan.needs == [obstacle])
+        #expect(facts.plan.entries.isEmpty)
+        #expect(obstacle.placement == "eu")
+    }
+}
