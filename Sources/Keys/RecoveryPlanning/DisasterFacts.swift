@@ -124,6 +124,8 @@ package struct DisasterFacts: Hashable, Sendable {
     package var orders = DisasterOrders()
     /// What the steps that were tried have turned out to wait for.
     package var obstacles: [PlanStep: PlanNeed] = [:]
+    /// What has been under way for so long that no step waits for it any more.
+    package var overdueWaits: Set<PlanWait> = []
 
     package init() {}
 

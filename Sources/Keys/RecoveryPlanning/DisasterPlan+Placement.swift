@@ -8,8 +8,9 @@ extension DisasterPlan {
     mutating func plan(_ placement: DisasterFacts.Placement, _ facts: DisasterFacts, isReady: Bool) {
         let name = placement.name
         if let node = placement.forgottenAt {
-            add(.adopt(name, at: node), isReady: isReady && facts.node(node)?.takesPart == true, facts)
-            return
+            let isPossible = facts.node(node)?.takesPart == true
+            let isPlanned = add(.adopt(name, at: node), isReady: isReady && isPossible, facts)
+            guard !isPlanned, !placement.holders.isEmpty else { return }
         }
         if placement.group.hasRivalLeaders { return add(.network(name)) }
         guard placement.group.hasMajority else { return planGroup(of: placement, facts, isReady: isReady) }
@@ -35,7 +36,7 @@ extension DisasterPlan {
     private mutating func planGroup(of placement: Placement, _ facts: DisasterFacts, isReady: Bool) {
         let name = placement.name
         let group = placement.group
-        if facts.canElect(group) { return add(.election(name)) }
+        if facts.canElect(group) { return add(.election(name), facts) }
         let survivors = facts.survivors(of: group).map(\.node)
         let returning = entries.map(\.step).filter { $0.kind == PlanStep.rejoinWithStores(node: "").kind }
         if let best = facts.replicas(of: group, at: survivors + returning.compactMap(\.node)).first {
@@ -120,7 +121,7 @@ extension DisasterPlan {
                 continue
             }
             if hasMarks || replica.position.term <= term {
-                add(.remnant(of: name, at: replica.node))
+                add(.remnant(of: name, at: replica.node), facts)
             } else {
                 add(.laterHistory(name, node: replica.node))
             }
@@ -129,7 +130,7 @@ extension DisasterPlan {
         let sources = placement.sources.sorted {
             ($0.name.isRemnant ? 1 : 0, $0.position, $0.name) > ($1.name.isRemnant ? 1 : 0, $1.position, $1.name)
         }
-        for source in sources where source.state == .notCompared { add(.comparison(of: name, source.name)) }
+        for source in sources where source.state == .notCompared { add(.comparison(of: name, source.name), facts) }
         var isNext = isReady && !waits.contains { $0.placement == name }
         for source in sources {
             guard let step = step(about: source, of: name, facts) else { continue }

@@ -45,7 +45,10 @@ package struct DisasterPlan: Hashable, Sendable {
     }
 
     mutating func add(_ need: PlanNeed) { if !needs.contains(need) { needs.append(need) } }
-    mutating func add(_ wait: PlanWait) { waits.append(wait) }
+
+    mutating func add(_ wait: PlanWait, _ facts: DisasterFacts) {
+        if facts.overdueWaits.contains(wait) { add(.stalled(wait)) } else { waits.append(wait) }
+    }
 
     // MARK: The directory
 
@@ -53,7 +56,7 @@ package struct DisasterPlan: Hashable, Sendable {
         let group = facts.directory
         if group.hasRivalLeaders { return add(.network(nil)) }
         guard !group.hasMajority else { return }
-        if facts.canElect(group) { return add(.election(nil)) }
+        if facts.canElect(group) { return add(.election(nil), facts) }
         let survivor = facts.survivors(of: group).first { $0.condition == .running }
         guard let base = survivor ?? facts.replicas(of: group, at: facts.nodes(.fenced)).first else {
             return add(.setUp(absent: facts.nodes(.silent)))
@@ -92,7 +95,7 @@ package struct DisasterPlan: Hashable, Sendable {
                     }
                     add(step, isReady: isReady && isSpare && !readySteps.contains { $0.kind == step.kind }, facts)
                 } else if node.state == .joining, isReady {
-                    add(.joining(node: node.name))
+                    add(.joining(node: node.name), facts)
                 }
             }
         }
@@ -125,7 +128,9 @@ extension DisasterFacts {
     }
 
     /// The nodes that a recovery of the group fences.
-    func lostVoters(of group: Group) -> [String] { group.voters.filter { node($0)?.takesPart == false } }
+    func lostVoters(of group: Group) -> [String] {
+        group.voters.filter { voter in node(voter) != nil && !survivors(of: group).contains { $0.node == voter } }
+    }
 
     /// The silent holders of a placement that has no replica left. A restore requires each to say that it is empty.
     func absentFounders(of placement: Placement) -> [String] {

@@ -1,6 +1,9 @@
 import KeyModel
 
 extension PlanNeed {
+    /// What is missing.
+    package var summary: String { String(text.prefix { $0 != ":" }) }
+
     /// What is missing and how to give it, without a final period.
     package var text: String {
         switch self {
@@ -18,12 +21,8 @@ extension PlanNeed {
             let smaller = absent.isEmpty ? "" : ". \(Self.withoutAbsentNodes)"
             return "\(name) needs a higher feature level: \(start)run 'claviger federation upgrade'\(smaller)"
         case .setUp(let absent):
-            guard !absent.isEmpty else {
-                return "no node has a directory that can go on: move all data directories aside, and start the nodes "
-                    + "with empty ones, and with '--salvage OLD'"
-            }
-            return "no node that answers has a directory that can go on: start \(absent.listed). "
-                + Self.withoutAbsentNodes
+            let others = absent.isEmpty ? "the directory's other voters" : absent.listed
+            return "no node that answers has a directory that can go on: start \(others). \(Self.withoutAbsentNodes)"
         case .setClock(let node):
             return "the dates of \(node) and of this host differ by more than five minutes: correct the wrong one, "
                 + "because the date decides between two recoveries of the directory"
@@ -59,6 +58,7 @@ extension PlanNeed {
             return "\(count) lost \(count == 1 ? "write" : "writes") of \(name) may have taken access away: see "
                 + "'claviger placement open \(name) --dry-run', make the changes again, then run 'claviger placement "
                 + "open \(name)'"
+        case .stalled(let wait): return wait.text
         case .shares(let name, let backup, let node, let required):
             return "backup \(backup) needs the shares of \(required) custodians: each runs 'claviger custodian release "
                 + "\(name) --node \(node) --shares LOCATION --key FILE --out FILE'. Pass their files with --share"

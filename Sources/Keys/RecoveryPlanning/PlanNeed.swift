@@ -27,6 +27,7 @@ package enum PlanNeed: Hashable, Sendable {
     /// Below feature level `markedHistories`, the node keeps a later history than the one in service.
     case laterHistory(String, node: String)
     case open(String, warnings: UInt64)
+    case stalled(PlanWait)
 
     /// This and what follows show when a step is tried.
     case shares(String, backup: String, node: String, required: Int)
@@ -54,6 +55,7 @@ package enum PlanNeed: Hashable, Sendable {
         case .brokenRemnant: "broken-remnant"
         case .laterHistory: "later-history"
         case .open: "open"
+        case .stalled: "stalled"
         case .shares: "shares"
         case .approvals: "approvals"
         case .copyOrOriginal: "copy-or-original"
@@ -66,6 +68,7 @@ package enum PlanNeed: Hashable, Sendable {
         case .startNode, .salvage, .upgradeNode, .setUp, .setClock: nil
         case .network(let name): name
         case .refusal(let step, _): step.placement
+        case .stalled(let wait): wait.placement
         case .upgrade(let name, _), .backups(let name), .base(let name, _), .source(let name, _), .naming(let name, _),
             .leftover(let name, _), .brokenRemnant(let name, _), .laterHistory(let name, _), .open(let name, _),
             .shares(let name, _, _, _), .approvals(let name, _), .copyOrOriginal(let name):

@@ -49,6 +49,14 @@ package enum PlanStep: Hashable, Sendable {
         }
     }
 
+    /// The nodes whose disks the step gives up, without having seen them.
+    package var fencedNodes: [String] {
+        switch self {
+        case .recoverDirectory(_, _, let lost), .recover(_, _, let lost): lost
+        default: []
+        }
+    }
+
     package var source: SourceName? {
         switch self {
         case .restore(_, let source, _), .noteBackup(_, let source), .merge(_, let source), .discard(_, let source):

@@ -11,45 +11,42 @@ extension Diagnosis {
         let reports: [Report] = health.nodes.filter(\.hasAnswered).map { ($0, $0.findings(now: now)) }
         var ofPlacements = Diagnosis()
         for group in groups where !group.isDirectory { ofPlacements.examinePlacement(group, by: reports) }
-        let closed = ofPlacements.findings.filter {
-            $0.severity == .failure && [.serving, .restore].contains($0.check)
-        }
-        let advice = RecoveryAdvice(groups: groups, closed: Set(closed.map(\.subject)))
         for node in health.nodes {
             guard let silence = node.silence else { continue }
-            add(.failure, .node, node.name, silence, advice: advice.advice(forSilent: node))
+            // A node in a hard drill answers no call that tells its state, so it looks like one that is down.
+            let advice = [
+                "first rule out a drill with 'claviger drill end', and a broken network; if the node is running, its "
+                    + "/readyz shows whether it is sealed", health.recovery.nodes[node.name],
+            ]
+            add(
+                .failure, .node, node.name, silence, advice: advice.compactMap(\.self).joined(separator: ". Otherwise ")
+            )
         }
-        for report in reports { examine(report, advice) }
+        for report in reports { examine(report, health.recovery) }
         examineVersions(health)
         examineClocks(health.nodes)
         examineKeyVersions(among: health.nodes)
         for group in groups where !group.isDirectory { examineSeals(of: group, among: health.nodes) }
         for group in groups {
-            examineQuorum(of: group, advice)
+            examineQuorum(of: group, health.recovery)
             examineNonVoters(of: group)
             examineHistory(of: group)
         }
-        for finding in ofPlacements.findings + health.policyFindings { add(finding) }
+        for finding in ofPlacements.findings + health.policyFindings + health.recovery.findings { add(finding) }
         examineLosses(among: health.nodes, of: groups, planned: regions)
     }
 
     // MARK: Nodes
 
-    private mutating func examine(_ report: Report, _ advice: RecoveryAdvice) {
+    private mutating func examine(_ report: Report, _ recovery: RecoveryHints) {
         let node = report.node
         for var finding in report.findings where !finding.check.isAboutPlacement && finding.check != .serving {
             if finding.check == .membership {
                 // The line of the check `node` says as much.
                 guard finding.severity != .ok else { continue }
-                finding.advice = advice.advice(forExcluded: node) ?? finding.advice
+                finding.advice = recovery.nodes[node.name].map(Diagnosis.printable) ?? finding.advice
             }
             add(finding)
-        }
-        for name in advice.forgottenPlacements(at: node) {
-            add(
-                .warning, .node, node.name, "has a replica of \(name) that the directory does not know",
-                advice: "if the directory was recovered, keep this disk, and run 'claviger placement adopt \(name)'",
-                placement: name)
         }
         if !node.namesPartialExporters {
             add(
@@ -162,7 +159,7 @@ extension Diagnosis {
 
     // MARK: Groups
 
-    private mutating func examineQuorum(of group: GroupHealth, _ recovery: RecoveryAdvice) {
+    private mutating func examineQuorum(of group: GroupHealth, _ recovery: RecoveryHints) {
         let absent = group.absent
         let margin = group.margin(without: absent)
         let outlook =
@@ -170,7 +167,7 @@ extension Diagnosis {
             ? "there is no majority, so writes fail" : margin == 0 ? "no further voter may fail" : "\(margin) may fail"
         let advice =
             if margin < 0 {
-                recovery.advice(forGroupWithoutMajority: group)
+                recovery.groups[group.group.placement] ?? "run 'claviger recover --dry-run'"
             } else if absent.isEmpty {
                 "after a recovery, start the group's other nodes; otherwise apply a topology that gives the group "
                     + "three voters"
@@ -224,12 +221,10 @@ extension Diagnosis {
         }
         if let node = group.holderOfLaterHistory {
             let names = group.running.map(\.node).joined(separator: ", ")
-            let rejoin = group.fencedCopies.contains(node) ? "'claviger node rejoin \(node) --keep-stores', then " : ""
             add(
                 .failure, .history, group.name,
                 "\(node) has a later history than the one in service at \(names), which may serve disabled keys",
-                advice: "keep the disk of \(node), and run \(rejoin)'claviger placement recover \(group.name) "
-                    + "--dry-run', which says how to choose between them")
+                advice: "keep the disk of \(node), and run 'claviger recover'")
         }
         guard let (one, other) = group.diverged else { return }
         add(

@@ -1,5 +1,5 @@
 /// The judgement of one node. Its advice has to be harmless in every state of the federation, which one node does not
-/// know. What depends on majorities is in `RecoveryAdvice`.
+/// know. What depends on majorities comes from `RecoveryHints`.
 extension Diagnosis {
     static let askDoctor = "run 'claviger doctor', and keep this node's disk until the doctor names the next command"
     private static let readLog =

@@ -23,6 +23,7 @@ package struct Diagnosis: Equatable, Sendable {
     package enum Check: String, Encodable, Sendable, CaseIterable {
         case node, membership, version, clock, disk, certificate, limits, seal, audit, export, kmip
         case quorum, history, remnant, serving, restore, backup, shares, destruction, schedule, lease, partner, loss
+        case recovery
 
         /// Whether it judges a placement's rows, so that all holders report the same.
         package var isAboutPlacement: Bool {
@@ -30,7 +31,7 @@ package struct Diagnosis: Equatable, Sendable {
         }
 
         /// Whether it says no more about a placement than how its replicas are. The others judge its contents.
-        var isAboutReplicas: Bool { [.node, .seal, .quorum, .history, .remnant, .serving].contains(self) }
+        var isAboutReplicas: Bool { [.node, .seal, .quorum, .history, .remnant, .serving, .recovery].contains(self) }
     }
 
     /// What was seen of one node, group, region or file.

@@ -67,12 +67,10 @@ package struct FederationHealth: Sendable {
         let nonVoters: [String]
         /// The former holders that have confirmed the wipe of their replicas.
         let wiped: [String]
-        /// The former holders that may still have their replicas.
-        let unwiped: [String]
 
         package init(
             id: UInt64, placement: String, holders: [String], survive: FailureDomain? = nil, nonVoters: [String] = [],
-            wiped: [String] = [], unwiped: [String] = []
+            wiped: [String] = []
         ) {
             self.id = id
             self.placement = placement
@@ -80,7 +78,6 @@ package struct FederationHealth: Sendable {
             self.survive = survive
             self.nonVoters = nonVoters
             self.wiped = wiped
-            self.unwiped = unwiped
         }
     }
 
@@ -90,6 +87,7 @@ package struct FederationHealth: Sendable {
     package var featureLevel: UInt32
     /// What the asker has found in the placements' policies.
     package var policyFindings: [Diagnosis.Finding] = []
+    package var recovery = RecoveryHints()
 
     package init(nodes: [Node], groups: [Group], featureLevel: UInt32) {
         self.nodes = nodes
@@ -106,12 +104,6 @@ package struct GroupHealth {
     /// The replicas that run, on nodes that take part.
     let running: [View]
     package let voters: [String]
-    /// Nodes that take part, and have something of the group that a recovery can continue.
-    let survivors: [String]
-    /// Fenced nodes that have such a replica.
-    let fencedCopies: [String]
-    /// The survivors whose replica is that of their former incarnation.
-    private let keptCopies: [String]
     /// The replicas that wait for a recovery, also at fenced nodes.
     private let waiting: [View]
     /// A node that is turned away although it has counted more restores than those that turn it away.
@@ -131,11 +123,6 @@ package struct GroupHealth {
         // A replica that has missed a move still names voters that have left.
         let hasMissedMove = ofLeader.map { $0.leader.isEmpty && $0.voters.contains(where: group.wiped.contains) }
         voters = (hasMissedMove == true ? nil : ofLeader?.voters) ?? group.holders
-        survivors = counted.filter { $0.replica.applied > 0 && ($0.replica.stopped == nil || $0.replica.isFenced) }
-            .map(\.node)
-        fencedCopies = views(at: nodes.filter(\.facts.standing.mayReturnWithStores)).filter { $0.replica.applied > 0 }
-            .map(\.node)
-        keptCopies = counted.filter { $0.replica.applied > 0 && $0.replica.isFenced }.map(\.node)
         waiting = counted.filter(\.replica.isFenced) + views(at: nodes.filter(\.facts.standing.mayReturnWithStores))
         let unfenced = views(at: nodes.filter { $0.hasAnswered && !$0.isFenced }).filter { $0.replica.applied > 0 }
         let rejected = views(at: nodes.filter { $0.facts.standing == .turnedAway })
@@ -148,11 +135,6 @@ package struct GroupHealth {
 
     /// The name of a voter whose node has a later incarnation by now.
     package static func formerVoter(of node: String) -> String { "the former \(node)" }
-
-    /// Whether a node that answers has the voter's replica, so that no disk needs to be brought back.
-    func hasReplica(of voter: String) -> Bool {
-        (survivors + fencedCopies + (fencedCopies + keptCopies).map(Self.formerVoter)).contains(voter)
-    }
 
     var hasCloudGoal: Bool { group.survive?.covers(.cloud) == true }
     var isDirectory: Bool { group.placement.isEmpty }
@@ -187,6 +169,9 @@ package struct GroupHealth {
         }
         return rivals.count > 1 ? rivals : []
     }
+
+    /// Whether two histories of the group are in service.
+    package var hasRivals: Bool { !rivals.isEmpty }
 
     /// A node whose replica has stopped in a later history than the one in service. Holders that missed a recovery go
     /// on below its term.

@@ -1,7 +1,7 @@
 /// A restore or a recovery after which the placement has not opened yet. From feature level `safeRestores` on.
 package struct Restoration: Hashable, Sendable {
     /// What the placement waits for. The numbers are in rows.
-    package enum Stage: UInt32, Hashable, Sendable {
+    package enum Stage: UInt32, Hashable, Sendable, CaseIterable {
         /// The rows of a backup are coming in.
         case loading = 1
         /// All rows are there, and the disables and revocations since are being repeated. Nobody is served.
@@ -10,6 +10,22 @@ package struct Restoration: Hashable, Sendable {
         case held = 3
         /// The rows are being removed.
         case discarding = 4
+
+        /// As callers are told it.
+        package var name: String {
+            switch self {
+            case .loading: "loading"
+            case .redoing: "redoing"
+            case .held: "held"
+            case .discarding: "discarding"
+            }
+        }
+
+        /// Nil for `open`, and for any other text.
+        package init?(name: String) {
+            guard let stage = Self.allCases.first(where: { $0.name == name }) else { return nil }
+            self = stage
+        }
     }
 
     /// The state that the placement has gone back to.

@@ -107,15 +107,7 @@ package struct PlacementRecord: Hashable, Sendable {
     package var stage: Restoration.Stage? { restoration?.stage ?? (restoring.isEmpty ? nil : .loading) }
 
     /// The stage as callers are told it.
-    package var stageName: String {
-        switch stage {
-        case nil: "open"
-        case .loading: "loading"
-        case .redoing: "redoing"
-        case .held: "held"
-        case .discarding: "discarding"
-        }
-    }
+    package var stageName: String { stage?.name ?? "open" }
 
     /// The source that is being restored, or for which the rows are given up; empty for none.
     package var successor: String { restoring.isEmpty ? restoration?.successor ?? "" : restoring }

@@ -10,7 +10,8 @@ struct PlacementCommand: ParsableCommand {
         commandName: "placement",
         abstract: "Shows where keys may be stored, verifies where they are, and replaces epoch keys.",
         subcommands: [
-            List.self, Show.self, Verify.self, RecoverCommand.self, AdoptCommand.self, PlacementOpenCommand.self,
+            List.self, Show.self, Verify.self, PlacementRecoverCommand.self, AdoptCommand.self,
+            PlacementOpenCommand.self,
         ]
             + TurnoverCommands.all)
 

@@ -31,7 +31,7 @@ package struct Examination {
                 advice: isRefused
                     ? "the nodes that answer do not take part in the federation: keep their disks, and start the other "
                         + "nodes or specify one with --endpoint. Only if all other nodes are permanently lost, run "
-                        + "'claviger placement recover --directory --from-fenced NODE'"
+                        + "'claviger recover'"
                     : "specify a running node and an operator's identity, or run 'claviger doctor --host' on a node's "
                         + "machine")
             return diagnosis

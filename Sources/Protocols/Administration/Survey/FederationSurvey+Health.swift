@@ -7,6 +7,13 @@ package import Verification
 /// The answers of a survey as the facts that `doctor` and `federation status` judge.
 extension FederationSurvey {
     package var health: FederationHealth {
+        var health = bareHealth
+        health.recovery = RecoveryHints(disasterFacts(health))
+        return health
+    }
+
+    /// Without the plan of a recovery, which is made from it.
+    var bareHealth: FederationHealth {
         // A node that holds nothing knows no voters, so the answering node's list comes first.
         let described = federation.groups.first { $0.id == Self.directoryGroup }?.replicas.filter(\.isVoter).map(\.node)
         let directory = FederationHealth.Group(
@@ -14,7 +21,7 @@ extension FederationSurvey {
         let placements = federation.placements.map {
             FederationHealth.Group(
                 id: $0.group, placement: $0.name, holders: $0.voters, survive: FailureDomain(rawValue: $0.survive),
-                nonVoters: $0.nonVoters, wiped: $0.wiped, unwiped: $0.wiping)
+                nonVoters: $0.nonVoters, wiped: $0.wiped)
         }
         return FederationHealth(
             nodes: federation.nodes.map(health(of:)), groups: [directory] + placements, featureLevel: featureLevel)

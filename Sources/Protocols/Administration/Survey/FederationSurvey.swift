@@ -22,6 +22,8 @@ package struct FederationSurvey: Sendable {
     package let federation: Claviger_V1_DescribeFederationResponse
     /// By node name, without those that `--only` excludes. Each call went to that node, whose certificate was checked.
     package let answers: [String: Result<Answer, ClientError>]
+    /// This machine's clock after the last answer, in milliseconds since 1970.
+    let takenAt = Diagnosis.now
 
     package init(federation: Claviger_V1_DescribeFederationResponse, answers: [String: Result<Answer, ClientError>]) {
         self.federation = federation
@@ -32,11 +34,31 @@ package struct FederationSurvey: Sendable {
     package static func take(_ client: FailoverClient, patience: TimeAmount = .seconds(3)) async throws
         -> FederationSurvey
     {
-        let survey = await take(try await client.describeFederation(), client, patience)
-        guard let node = survey.betterSource,
-            let federation = try? await client.describeFederation(node: node, timeout: patience)
-        else { return survey }
-        return await take(federation, client, patience)
+        await take(try await client.describeFederation(), client, patience).fromBestSource(client, patience)
+    }
+
+    /// As `take`, and also where only fenced nodes answer. Nil if no node that answers has a directory.
+    package static func takeEvenIfFenced(_ client: FailoverClient) async throws -> FederationSurvey? {
+        let patience = TimeAmount.seconds(3)
+        guard let federation = try await describeEvenIfFenced(client, patience) else { return nil }
+        return await take(federation, client, patience).fromBestSource(client, patience)
+    }
+
+    private static func describeEvenIfFenced(_ client: FailoverClient, _ patience: TimeAmount) async throws
+        -> Claviger_V1_DescribeFederationResponse?
+    {
+        let refusal: ClientError
+        do { return try await client.describeFederation(timeout: patience) } catch { refusal = error }
+        guard refusal.code != .unreachable, refusal.code != .permissionDenied else { throw refusal }
+        if let federation = try await client.describeAtFencedNode(timeout: patience) { return federation }
+        guard refusal.code == .stale else { throw refusal }
+        return nil
+    }
+
+    private func fromBestSource(_ client: FailoverClient, _ patience: TimeAmount) async -> FederationSurvey {
+        guard let node = betterSource, let better = try? await client.describeFederation(node: node, timeout: patience)
+        else { return self }
+        return await Self.take(better, client, patience)
     }
 
     /// A node with a working directory, if the one that described the federation is turned away or its directory has

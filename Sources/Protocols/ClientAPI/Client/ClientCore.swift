@@ -219,7 +219,11 @@ final class ClientCore {
 
     private func adopt(description message: ByteBuffer) {
         let answer = try? Claviger_V1_DescribeFederationResponse(serializedBytes: Array(message.readableBytesView))
-        guard let answer, !answer.nodes.isEmpty else { return }
+        if let answer { adopt(answer) }
+    }
+
+    func adopt(_ answer: Claviger_V1_DescribeFederationResponse) {
+        guard !answer.nodes.isEmpty else { return }
         adopt(FederationMap(answer, configured: configuration.endpoints, after: map))
     }
 

@@ -28,4 +28,18 @@ extension FailoverClient {
             RecoveryMethod.recover.path, request, route: .anywhere, mayHedge: false, timeout: timeout, asksOnce: true,
             extraTime: .nanoseconds(timeout.nanoseconds / 2))
     }
+
+    /// The federation as a fenced node last knew it, for when no other node describes it. Calls find the nodes by it
+    /// afterwards. Nil if the node that answers is not fenced, or is too old to tell.
+    package func describeAtFencedNode(timeout: TimeAmount) async throws(ClientError)
+        -> Claviger_V1_DescribeFederationResponse?
+    {
+        var request = statusRequest
+        request.withLastFederation = true
+        let status: Claviger_V1_NodeStatusResponse = try await send(
+            FederationMethod.nodeStatus, request, route: .anywhere, mayHedge: true, timeout: timeout)
+        guard status.hasLastFederation else { return nil }
+        await adopt(status.lastFederation)
+        return status.lastFederation
+    }
 }

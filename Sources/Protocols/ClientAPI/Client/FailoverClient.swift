@@ -68,6 +68,12 @@ package final class FailoverClient: Sendable {
         return try? await eventLoop.submit { core.value.holderCount(of: placement) }.get()
     }
 
+    /// Finds nodes by this description until a node gives another one.
+    func adopt(_ federation: Claviger_V1_DescribeFederationResponse) async {
+        let core = core
+        try? await eventLoop.submit { core.value.adopt(federation) }.get()
+    }
+
     private var isSpreading: Bool {
         guard balance != .first else { return false }
         guard let end = suspension.withLock({ $0 }) else { return true }

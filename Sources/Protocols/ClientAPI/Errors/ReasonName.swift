@@ -5,6 +5,7 @@ package enum ReasonName {
     package static let approvalPending = "approvalPending"
     package static let differentBindingExists = "differentBindingExists"
     package static let malformedKeyName = "refused.malformedKeyName"
+    package static let placementForgotten = "placementForgotten"
     package static let placementNotFound = "notFound.placement"
     package static let plaintextServedAt = "plaintextServedAt"
     package static let topologyUnreadable = "topologyUnreadable"

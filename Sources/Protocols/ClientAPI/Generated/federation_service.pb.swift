@@ -615,6 +615,9 @@ package nonisolated struct Claviger_V1_NodeStatusRequest: Sendable {
   /// report leaves out the findings about backups, shares, restores, exporters and destructions.
   package var jurisdictions: [String] = []
 
+  /// Asks a fenced node, which refuses Describe, for `last_federation`.
+  package var withLastFederation: Bool = false
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -856,6 +859,16 @@ package nonisolated struct Claviger_V1_NodeStatusResponse: @unchecked Sendable {
     get {_storage._remnants}
     set {_uniqueStorage()._remnants = newValue}
   }
+
+  /// The federation as the node knew it when it was fenced.
+  package var lastFederation: Claviger_V1_DescribeFederationResponse {
+    get {_storage._lastFederation ?? Claviger_V1_DescribeFederationResponse()}
+    set {_uniqueStorage()._lastFederation = newValue}
+  }
+  /// Returns true if `lastFederation` has been explicitly set.
+  package var hasLastFederation: Bool {_storage._lastFederation != nil}
+  /// Clears the value of `lastFederation`. Subsequent reads from it will return its default value.
+  package mutating func clearLastFederation() {_uniqueStorage()._lastFederation = nil}
 
   /// Absent from version 0.1.
   package var host: Claviger_V1_Host {
@@ -1938,7 +1951,7 @@ nonisolated extension Claviger_V1_InventoryResponse: SwiftProtobuf.Message, Swif
 
 nonisolated extension Claviger_V1_NodeStatusRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".NodeStatusRequest"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}jurisdictions\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}jurisdictions\0\u{3}with_last_federation\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1947,6 +1960,7 @@ nonisolated extension Claviger_V1_NodeStatusRequest: SwiftProtobuf.Message, Swif
       // enabled. https://github.com/apple/swift-protobuf/issues/1034
       switch fieldNumber {
       case 1: try { try decoder.decodeRepeatedStringField(value: &self.jurisdictions) }()
+      case 2: try { try decoder.decodeSingularBoolField(value: &self.withLastFederation) }()
       default: break
       }
     }
@@ -1956,11 +1970,15 @@ nonisolated extension Claviger_V1_NodeStatusRequest: SwiftProtobuf.Message, Swif
     if !self.jurisdictions.isEmpty {
       try visitor.visitRepeatedStringField(value: self.jurisdictions, fieldNumber: 1)
     }
+    if self.withLastFederation != false {
+      try visitor.visitSingularBoolField(value: self.withLastFederation, fieldNumber: 2)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   package static func ==(lhs: Claviger_V1_NodeStatusRequest, rhs: Claviger_V1_NodeStatusRequest) -> Bool {
     if lhs.jurisdictions != rhs.jurisdictions {return false}
+    if lhs.withLastFederation != rhs.withLastFederation {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -2212,7 +2230,7 @@ nonisolated extension Claviger_V1_HealthSeal: SwiftProtobuf.Message, SwiftProtob
 
 nonisolated extension Claviger_V1_NodeStatusResponse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".NodeStatusResponse"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}node\0\u{1}region\0\u{1}version\0\u{3}is_sealed\0\u{3}is_draining\0\u{1}started\0\u{1}groups\0\u{3}isolated_seconds\0\u{3}highest_feature_level\0\u{3}certificate_ends\0\u{1}fence\0\u{2}\u{9}incarnation\0\u{1}health\0\u{1}remnants\0\u{2}&host\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}node\0\u{1}region\0\u{1}version\0\u{3}is_sealed\0\u{3}is_draining\0\u{1}started\0\u{1}groups\0\u{3}isolated_seconds\0\u{3}highest_feature_level\0\u{3}certificate_ends\0\u{1}fence\0\u{2}\u{9}incarnation\0\u{1}health\0\u{1}remnants\0\u{3}last_federation\0\u{2}%host\0")
 
   fileprivate class _StorageClass {
     var _node: String = String()
@@ -2229,6 +2247,7 @@ nonisolated extension Claviger_V1_NodeStatusResponse: SwiftProtobuf.Message, Swi
     var _incarnation: UInt32 = 0
     var _health: Claviger_V1_HealthReport? = nil
     var _remnants: [Claviger_V1_RemnantStatus] = []
+    var _lastFederation: Claviger_V1_DescribeFederationResponse? = nil
     var _host: Claviger_V1_Host? = nil
 
       // This property is used as the initial default value for new instances of the type.
@@ -2254,6 +2273,7 @@ nonisolated extension Claviger_V1_NodeStatusResponse: SwiftProtobuf.Message, Swi
       _incarnation = source._incarnation
       _health = source._health
       _remnants = source._remnants
+      _lastFederation = source._lastFederation
       _host = source._host
     }
   }
@@ -2287,6 +2307,7 @@ nonisolated extension Claviger_V1_NodeStatusResponse: SwiftProtobuf.Message, Swi
         case 20: try { try decoder.decodeSingularUInt32Field(value: &_storage._incarnation) }()
         case 21: try { try decoder.decodeSingularMessageField(value: &_storage._health) }()
         case 22: try { try decoder.decodeRepeatedMessageField(value: &_storage._remnants) }()
+        case 23: try { try decoder.decodeSingularMessageField(value: &_storage._lastFederation) }()
         case 60: try { try decoder.decodeSingularMessageField(value: &_storage._host) }()
         default: break
         }
@@ -2342,6 +2363,9 @@ nonisolated extension Claviger_V1_NodeStatusResponse: SwiftProtobuf.Message, Swi
       if !_storage._remnants.isEmpty {
         try visitor.visitRepeatedMessageField(value: _storage._remnants, fieldNumber: 22)
       }
+      try { if let v = _storage._lastFederation {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 23)
+      } }()
       try { if let v = _storage._host {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 60)
       } }()
@@ -2368,6 +2392,7 @@ nonisolated extension Claviger_V1_NodeStatusResponse: SwiftProtobuf.Message, Swi
         if _storage._incarnation != rhs_storage._incarnation {return false}
         if _storage._health != rhs_storage._health {return false}
         if _storage._remnants != rhs_storage._remnants {return false}
+        if _storage._lastFederation != rhs_storage._lastFederation {return false}
         if _storage._host != rhs_storage._host {return false}
         return true
       }

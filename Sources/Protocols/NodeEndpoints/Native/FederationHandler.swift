@@ -88,7 +88,11 @@ package struct FederationHandler: NativeHandler {
         case .nodeStatus:
             try federation.authorizeRead(in: call.context())
             let request: Claviger_V1_NodeStatusRequest = try decode(call)
-            return try encode(await status(under: request.jurisdictions, in: call.context()))
+            var reply = await status(under: request.jurisdictions, in: try call.context())
+            if request.withLastFederation, !reply.fence.isEmpty {
+                reply.lastFederation = await describe(withGroups: true)
+            }
+            return try encode(reply)
         case .transferLeadership:
             let request: Claviger_V1_TransferLeadershipRequest = try decode(call)
             try await federation.transferLeadership(of: request.group, to: request.targetNode, in: call.context())

@@ -10,7 +10,7 @@ import ProgramSupport
 import Verification
 
 /// `claviger placement recover`
-struct RecoverCommand: AsyncParsableCommand {
+struct PlacementRecoverCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "recover", abstract: "Recovers a placement that has permanently lost the majority of its holders.",
         discussion:
