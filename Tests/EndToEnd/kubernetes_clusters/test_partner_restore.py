@@ -1,29 +1,14 @@
 """A partner takes over a cluster from its etcd snapshot, while the owner of the key is down."""
 
-import secrets
 from contextlib import ExitStack
 
+from cluster_secrets import read_secrets, write_secrets
 from partner_site import SHOP_NODES
 from publication_site import PublicationSite
 
 from kubernetes_demo.api_server import APIServer
 from kubernetes_demo.etcd import Etcd
 from local_federation import Federation, wait_for
-
-PATH = "/api/v1/namespaces/default/secrets"
-
-
-def write_secrets(api_server: APIServer, count: int) -> dict[str, object]:
-    written: dict[str, object] = {
-        f"secret-{secrets.token_hex(6)}": {"value": secrets.token_hex(16)} for _ in range(count)
-    }
-    for name, data in written.items():
-        api_server.request(PATH, body={"metadata": {"name": name}, "data": data})
-    return written
-
-
-def read_secrets(api_server: APIServer) -> dict[str, object]:
-    return {item["metadata"]["name"]: item["data"] for item in api_server.request(PATH)["items"]}
 
 
 def start_api_server(federation: Federation, etcd: Etcd, key: str, cleanup: ExitStack) -> APIServer:
