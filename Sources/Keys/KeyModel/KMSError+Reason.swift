@@ -109,6 +109,8 @@ extension KMSError {
         // MARK: Backup, restore and recovery
 
         case noCustodians
+        /// The node has neither enough shares nor its own key of an epoch that the backup needs.
+        case sharesRequired
         /// The placement is being restored. The refusal names the stage.
         case placementNotOpen(Refusal)
         case placementNotEmpty
@@ -190,7 +192,7 @@ extension KMSError.Reason {
             .fencingIncomplete,
             .mountClosed:
             .invalidKeyState
-        case .wrongPurpose, .subjectIsAuthority, .topologyUnreadable: .invalidRequest
+        case .wrongPurpose, .subjectIsAuthority, .sharesRequired, .topologyUnreadable: .invalidRequest
         case .otherKeyExpected, .keyOfCiphertextUnknown: .ciphertextRejected
         case .notFound: .keyNotFound
         case .differentKeyExists, .differentBindingExists: .alreadyExists

@@ -100,6 +100,7 @@ enum PinnedReasons {
             Line("incarnationReused", .invalidKeyState, .incarnationReused(node: "n")),
             Line("placementForgotten", .invalidKeyState, .placementForgotten("eu")),
             Line("adoptionRefused", .invalidKeyState, .adoptionRefused),
+            Line("sharesRequired", .invalidRequest, .sharesRequired),
             Line("fencingIncomplete", .invalidKeyState, .fencingIncomplete),
             Line("approvalPending", .approvalRequired, .approvalPending([])),
             Line("recoveryApprovalPending", .approvalRequired, .recoveryApprovalPending(approvals: 0, required: 1)),

@@ -176,6 +176,7 @@ enum OCSFActivity: Int {
         case .remnantErased: .delete
         case .begunWithCutList, .rowsGivenUp, .chunk, .olderDisksTurnedAway, .abandoned, .withLaterChanges,
             .versionsAdded, .versionsAddedWithCutList, .closedForRedo, .repeated, .repeatedInPart, .redoEnded, .opened,
+            .sourceOpened, .sourceChunk, .versionsMerged, .sourceMerged, .sourceDiscarded, .closedForSource,
             .adopted, .sourceNoted, .lostWritesRepeated, .warningsAcknowledged, .concluded:
             nil
         }

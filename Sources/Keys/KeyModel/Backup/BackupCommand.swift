@@ -24,6 +24,7 @@ package enum BackupCommand: Hashable, Sendable {
 
     /// From feature level `markedHistories` on.
     case history(HistoryCommand)
+    case merge(MergeStep, of: SourceName)
 }
 
 /// A row as a backup has it. What would be too large for one log entry is cut into several items.

@@ -59,7 +59,7 @@ extension KeyStateMachine {
         keepStaleness(placement.maxStaleness, in: &table)
     }
 
-    private static func keepStaleness<Table: KeyTable>(_ staleness: Int64, in table: inout Table) {
+    static func keepStaleness<Table: KeyTable>(_ staleness: Int64, in table: inout Table) {
         var record = table.lifecycle()
         guard staleness > record.settings.formerStaleness else { return }
         record.settings.formerStaleness = staleness

@@ -146,7 +146,7 @@ extension KeyStateMachine {
         changeLedger(in: &table) { $0.sources.removeAll { $0.name.node == node } }
     }
 
-    private static func awaitShares<Table: KeyTable>(
+    static func awaitShares<Table: KeyTable>(
         of key: MergeSource.EpochKey, at custodians: [String], issuedAt: Int64, now: Int64, in table: inout Table
     ) {
         let known = table.escrow(key.checkValue)

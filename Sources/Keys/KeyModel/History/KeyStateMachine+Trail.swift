@@ -73,7 +73,7 @@ extension BackupCommand {
             .history(.noteBackup), .restoration(.close):
             false
         case .setCustodians, .setDestination, .issueShares, .confirmWipe, .beginRestore, .restore, .finishRestore,
-            .restoration, .history:
+            .restoration, .history, .merge:
             true
         }
     }

@@ -103,12 +103,12 @@ package struct Key: Hashable, Sendable {
 
 /// One generation of a key's material.
 package struct KeyVersion: Hashable, Sendable {
-    package let number: KeyVersionNumber
+    package internal(set) var number: KeyVersionNumber
     package var state: KeyState
     /// Nil once destroyed, and for a version of a copy that the owner has not delivered.
     package var wrapped: WrappedKeyMaterial?
     /// Milliseconds since 1970.
-    package let createdAt: Int64
+    package internal(set) var createdAt: Int64
     package var activatedAt: Int64?
     /// This and what follows from feature level `keyLifecycle` on.
     package var deactivatedAt: Int64?

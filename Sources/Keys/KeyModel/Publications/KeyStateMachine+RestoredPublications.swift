@@ -72,13 +72,26 @@ extension Key {
     /// Takes in the publications of `saved`, and ends all. The versions that `present` lacks have come from `saved`.
     mutating func restorePublications(of saved: Key, onto present: Key?, now: Int64, in lifecycle: LifecycleRecord) {
         guard !publications.isEmpty || !saved.publications.isEmpty else { return }
-        for publication in saved.publications where self.publication(to: publication.partner) == nil {
-            let place = publications.count { NameRules.precedes($0.partner, publication.partner) }
-            publications.insert(publication, at: place)
-        }
+        insertMissing(saved.publications)
         let first = KeyVersionNumber(UInt32(present?.versions.count ?? 0) + 1)
         assumeDeliveries(under: saved.publications, from: first, now: now)
         interruptPublications(now: now, in: lifecycle)
+    }
+
+    /// Records the publications of a merged source as ended ones, so that receipts wait for their partners. The key's
+    /// own publications go on. The versions after the first `known` have come from `saved`.
+    mutating func recordPublications(of saved: Key, addedAfter known: Int, now: Int64, in lifecycle: LifecycleRecord) {
+        var ended = saved
+        ended.interruptPublications(now: now, in: lifecycle)
+        insertMissing(ended.publications)
+        assumeDeliveries(under: saved.publications, from: KeyVersionNumber(UInt32(known) + 1), now: now)
+    }
+
+    private mutating func insertMissing(_ saved: [Publication]) {
+        for publication in saved where self.publication(to: publication.partner) == nil {
+            let place = publications.count { NameRules.precedes($0.partner, publication.partner) }
+            publications.insert(publication, at: place)
+        }
     }
 
     fileprivate mutating func assumeDeliveries(under saved: [Publication], from first: KeyVersionNumber, now: Int64) {

@@ -42,7 +42,7 @@ extension Refusal.Reason {
         case .keyNotCacheable, .versionStillCached: .invalidKeyState
         case .malformedSource, .noSuchSource: .invalidRequest
         case .tooManySources: .quotaExceeded
-        case .mergeNotBegun, .warningsChanged: .generationConflict
+        case .mergeNotBegun, .mergeOvertaken, .warningsChanged: .generationConflict
         case .unknownResourceKind: .unsupported
         case .malformedResourceName, .malformedResource, .resourceBodyTooLarge, .resourceEntrySize,
             .resourceChangedTwice:

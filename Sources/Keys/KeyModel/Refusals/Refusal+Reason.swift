@@ -450,5 +450,6 @@ extension Refusal {
         case tooManySources = 2702
         case mergeNotBegun = 2703
         case warningsChanged = 2704
+        case mergeOvertaken = 2710
     }
 }

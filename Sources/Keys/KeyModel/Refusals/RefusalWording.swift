@@ -25,6 +25,7 @@ enum RefusalWording {
             "the placement has no record of {0} with this digest: run `claviger recover` to list its sources",
         .tooManySources: "the placement has {0} remnants and backups on record: merge or discard some of them first",
         .mergeNotBegun: "the merge of {0} has ended, or another caller has taken it over: retry the command",
+        .mergeOvertaken: "key {0} has changed during its merge: retry the command",
         .warningsChanged: "the placement has further warnings by now: retry the command to see them",
         .versionStillCached: """
         callers' caches may seal under version {0} of {1} until {2}, and those messages could not be opened: retry \

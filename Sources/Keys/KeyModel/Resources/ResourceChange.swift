@@ -44,6 +44,7 @@ extension KeyCommand.Body {
     package var resourceIDs: [ResourceID] {
         switch self {
         case .resources(let changes), .backup(.restoration(.addResources(let changes, _))): changes.map(\.id)
+        case .backup(.merge(.resources(let changes), _)): changes.map(\.id)
         case .secret(let command): [command.resourceID] + command.conditions.map(\.id)
         case .createKey(let creation): creation.resourceChanges.map(\.id)
         case .transit(let command): command.resourceIDs

@@ -41,6 +41,7 @@ extension KeyStateMachine {
         case .finishRestore: return try finishRestore(&table)
         case .restoration(let step): return try apply(step, gate, now: now, in: &table)
         case .history(let command): return try apply(command, gate, now: now, in: &table)
+        case .merge(let step, let source): return try apply(step, of: source, gate, now: now, in: &table)
         case .recordBackup(let backup, let issuedAt, let interval):
             if interval > 0 { settings.interval = interval }
             forgetMissingShares(of: backup.epochKeys, in: &table)
@@ -98,6 +99,7 @@ extension KeyStateMachine {
             if case .beginRestore(let backup) = command { try checkRestorable(backup, in: &table) }
         case .restoration(let step): try check(step, in: &table)
         case .history(let command): try check(command, in: &table)
+        case .merge: try FeatureLevel.validate(FeatureLevel.markedHistories, inForce: table.featureLevel())
         case .recordBackup(_, let issuedAt, let interval):
             try FeatureLevel.validate(FeatureLevel.safeRestores, inForce: table.featureLevel())
             try check(.completeBackup(issuedAt: issuedAt, interval: interval), in: &table)

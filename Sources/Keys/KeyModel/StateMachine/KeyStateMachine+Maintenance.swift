@@ -29,7 +29,7 @@ extension KeyStateMachine {
         return .accepted
     }
 
-    private static func record<Table: KeyTable>(_ report: KeyUsage, in table: inout Table) {
+    static func record<Table: KeyTable>(_ report: KeyUsage, in table: inout Table) {
         guard let key = table.key(report.key) else { return }
         var usage = table.usage(of: key.id) ?? KeyUsage(key: key.id)
         let callers = report.callers.filter {

@@ -43,13 +43,8 @@ extension KeyStateMachine {
         _ version: KeyVersion, to key: inout Key, approvedAt: Int64, now: Int64, in table: inout Table
     ) throws(Refusal) {
         guard let place = key.position(of: version.number) else {
-            guard version.number.rawValue == key.versions.count + 1, key.versions.count < Key.maximumVersions,
-                (version.wrapped == nil) == (version.state == .destroyed), let epoch = table.epochStatus().current
-            else { throw Refusal(.restoredVersionInvalid, .id(key.id.bytes)) }
             if version.state == .active, key.primaryVersion?.state == .deactivated { key.primary = version.number }
-            var appended = version.appended(to: key, under: epoch)
-            appended.exports = restoredExports(of: version, in: key, in: &table)
-            key.versions.append(appended)
+            key.versions.append(try nextVersion(version, of: key, in: &table))
             return
         }
         let present = key.versions[place]
@@ -64,6 +59,18 @@ extension KeyStateMachine {
             destroyedAt: destruction.destroyedAt ?? 0, restoredAt: now)
         let protects = version.number == key.primary && destruction.wasActive
         key.versions[place].state = present.compromisedAt != nil ? .compromised : protects ? .active : .deactivated
+    }
+
+    /// A version of a backup or a remnant as it follows the last one of the key.
+    static func nextVersion<Table: KeyTable>(_ version: KeyVersion, of key: Key, in table: inout Table)
+        throws(Refusal) -> KeyVersion
+    {
+        guard version.number.rawValue == key.versions.count + 1, key.versions.count < Key.maximumVersions,
+            (version.wrapped == nil) == (version.state == .destroyed), let epoch = table.epochStatus().current
+        else { throw Refusal(.restoredVersionInvalid, .id(key.id.bytes)) }
+        var appended = version.appended(to: key, under: epoch)
+        appended.exports = restoredExports(of: version, in: key, in: &table)
+        return appended
     }
 
     private static func receipt<Table: KeyTable>(

@@ -73,7 +73,7 @@ extension KeyStateMachine {
         case .redo(_, let attempt), .finishRedo(let attempt): try record.require(.redoing, of: attempt)
         case .open(attempt: let seen): try record.require(.held, of: seen)
         case .abandon(let attempt, let replacement):
-            guard replacement.map({ NameRules.isPrintable($0.backup, 1...64) }) ?? true else {
+            guard replacement.map({ isRestorableName($0.backup, in: &table) }) ?? true else {
                 throw Refusal(.malformedBackupName)
             }
             try record.checkAbandonable(attempt, for: replacement?.position)
@@ -135,7 +135,7 @@ extension KeyStateMachine {
     }
 
     /// Receipts must wait for every disk that had an epoch key, also if it got the key after the end of this log.
-    private static func addFormerHolders<Table: KeyTable>(_ lost: [Wipe], in table: inout Table) {
+    static func addFormerHolders<Table: KeyTable>(_ lost: [Wipe], in table: inout Table) {
         for disk in lost where ReplicaID(disk.replica).isWellFormed {
             var record = table.lifecycle()
             guard NameRules.isName(disk.node), NameRules.isName(disk.region), table.holder(disk.replica) == nil,

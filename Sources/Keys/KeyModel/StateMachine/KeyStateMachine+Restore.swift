@@ -40,9 +40,15 @@ extension KeyStateMachine {
         table.setPlacement(record)
     }
 
+    /// The name of a remnant begins with that of its node, and can be longer than that of a backup.
+    static func isRestorableName<Table: KeyTable>(_ source: String, in table: inout Table) -> Bool {
+        NameRules.isPrintable(source, 1...64)
+            || table.featureLevel() >= FeatureLevel.markedHistories && SourceName(source) != nil
+    }
+
     static func checkRestorable<Table: KeyTable>(_ backup: String, in table: inout Table) throws(Refusal) {
         let record = try placement(of: &table)
-        guard NameRules.isPrintable(backup, 1...64) else { throw Refusal(.malformedBackupName) }
+        guard isRestorableName(backup, in: &table) else { throw Refusal(.malformedBackupName) }
         guard record.restoring != backup else { return }
         guard record.restoring.isEmpty else {
             throw Refusal(.anotherRestoreUnfinished, .name(record.restoring))

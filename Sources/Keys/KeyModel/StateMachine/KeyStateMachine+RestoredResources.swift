@@ -39,21 +39,37 @@ extension KeyStateMachine {
         guard let permission = try placement(of: &table).partialRestore,
             permission.isInForce(for: backup, by: principal, at: now)
         else { throw Refusal(.partialRestoreNotBegun) }
+        return try addMissing(changes, now: now, in: &table) { permission.covers($0.id, of: $1) }
+    }
+
+    /// The part that the restore of a tenant and a merge have in common.
+    static func addMissing<Table: KeyTable>(
+        _ changes: [ResourceChange], now: Int64, in table: inout Table,
+        isCovered: (ResourceChange, ResourceKind) -> Bool
+    ) throws(Refusal) -> CommandOutcome {
         for change in changes {
             let kind = try table.resourceCatalog.kind(change.id.kind, atLevel: table.featureLevel())
-            guard permission.covers(change.id, of: kind), change.onlyAdds || change.onlyRenews(in: &table) else {
+            guard isCovered(change, kind), change.onlyAdds || change.onlyRenews(in: &table) else {
                 throw Refusal(.restoredResourceInvalid, .name(kind.name), .name(change.id.path))
             }
         }
         // The restore of a tenant goes on when one of its keys or secrets stays destroyed.
         var obsolete: [ResourceID] = []
         for case .put(let resource, _) in changes {
-            if resource.isObsoletePartOfSecret(in: { table.resource($0) }) { obsolete.append(resource.id) }
+            let isObsolete =
+                resource.isObsoletePartOfSecret { table.resource($0) }
+                || resource.isReceiptOfLiveSecret { table.resource($0) }
+            if isObsolete { obsolete.append(resource.id) }
         }
         let kept = changes.filter { !obsolete.contains($0.id) && !isAttachedToDestroyedKey($0.id, in: &table) }
         if kept.isEmpty, !changes.isEmpty { return .resources(generation: 0) }
         let lifecycle = table.lifecycle()
-        let added = kept.map { withOwnCountedTime($0, now: now, in: lifecycle) }
+        let epoch = table.epochStatus().current
+        let added = kept.map { change in
+            guard case .put(let resource, let expected) = change else { return change }
+            let put = ResourceChange.put(restoredReceipt(resource, under: epoch), expectedGeneration: expected)
+            return withOwnCountedTime(put, now: now, in: lifecycle)
+        }
         return .resources(generation: try ResourceBatch(added, now: now, in: &table).write(to: &table))
     }
 }

@@ -18,6 +18,7 @@ extension BackupCommand {
         case 11:
             self = .reportShares(present: row.present.map { [UInt8]($0) }, missing: row.missing.map { [UInt8]($0) })
         case 12: self = .history(try HistoryCommand(row.history))
+        case 13: self = .merge(try MergeStep(row.merge), of: try SourceName(stored: row.name))
         default: throw CodecError("a backup command is of a kind that is not known here")
         }
     }
@@ -68,6 +69,10 @@ extension BackupCommand {
         case .history(let command):
             row.kind = 12
             row.history = command.proto
+        case .merge(let step, let source):
+            row.kind = 13
+            row.name = source.description
+            row.merge = step.proto
         }
         return row
     }

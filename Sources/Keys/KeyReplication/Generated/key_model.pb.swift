@@ -2889,7 +2889,7 @@ package nonisolated struct ProtoBackupCommandRow: @unchecked Sendable {
     set {_uniqueStorage()._missing = newValue}
   }
 
-  /// from feature level 6 on
+  /// kind 12, from feature level 6 on
   package var history: ProtoHistoryCommandRow {
     get {_storage._history ?? ProtoHistoryCommandRow()}
     set {_uniqueStorage()._history = newValue}
@@ -2899,11 +2899,53 @@ package nonisolated struct ProtoBackupCommandRow: @unchecked Sendable {
   /// Clears the value of `history`. Subsequent reads from it will return its default value.
   package mutating func clearHistory() {_uniqueStorage()._history = nil}
 
+  /// kind 13, from feature level 6 on; `name` is that of the source
+  package var merge: ProtoMergeStepRow {
+    get {_storage._merge ?? ProtoMergeStepRow()}
+    set {_uniqueStorage()._merge = newValue}
+  }
+  /// Returns true if `merge` has been explicitly set.
+  package var hasMerge: Bool {_storage._merge != nil}
+  /// Clears the value of `merge`. Subsequent reads from it will return its default value.
+  package mutating func clearMerge() {_uniqueStorage()._merge = nil}
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
 
   fileprivate var _storage = _StorageClass.defaultInstance
+}
+
+package nonisolated struct ProtoMergeStepRow: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// 1 a key, 2 resources, 3 facts for receipts, 4 branches
+  package var kind: UInt32 = 0
+
+  package var key: ProtoKeyRow {
+    get {_key ?? ProtoKeyRow()}
+    set {_key = newValue}
+  }
+  /// Returns true if `key` has been explicitly set.
+  package var hasKey: Bool {self._key != nil}
+  /// Clears the value of `key`. Subsequent reads from it will return its default value.
+  package mutating func clearKey() {self._key = nil}
+
+  package var new: Bool = false
+
+  package var resources: [ProtoResourceChangeRow] = []
+
+  package var facts: [ProtoBackupItemRow] = []
+
+  package var branches: [ProtoBranchRow] = []
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _key: ProtoKeyRow? = nil
 }
 
 package nonisolated struct ProtoRepeatedChangeRow: @unchecked Sendable {
@@ -8759,7 +8801,7 @@ nonisolated extension ProtoBackupItemRow: SwiftProtobuf.Message, SwiftProtobuf._
 
 nonisolated extension ProtoBackupCommandRow: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".BackupCommandRow"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}kind\0\u{1}name\0\u{1}words\0\u{1}custodians\0\u{1}threshold\0\u{1}epochs\0\u{1}locations\0\u{1}interval\0\u{3}check_value\0\u{1}items\0\u{3}issued_at\0\u{1}step\0\u{1}backup\0\u{1}present\0\u{1}missing\0\u{1}history\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}kind\0\u{1}name\0\u{1}words\0\u{1}custodians\0\u{1}threshold\0\u{1}epochs\0\u{1}locations\0\u{1}interval\0\u{3}check_value\0\u{1}items\0\u{3}issued_at\0\u{1}step\0\u{1}backup\0\u{1}present\0\u{1}missing\0\u{1}history\0\u{1}merge\0")
 
   fileprivate class _StorageClass {
     var _kind: UInt32 = 0
@@ -8778,6 +8820,7 @@ nonisolated extension ProtoBackupCommandRow: SwiftProtobuf.Message, SwiftProtobu
     var _present: [Data] = []
     var _missing: [Data] = []
     var _history: ProtoHistoryCommandRow? = nil
+    var _merge: ProtoMergeStepRow? = nil
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -8804,6 +8847,7 @@ nonisolated extension ProtoBackupCommandRow: SwiftProtobuf.Message, SwiftProtobu
       _present = source._present
       _missing = source._missing
       _history = source._history
+      _merge = source._merge
     }
   }
 
@@ -8838,6 +8882,7 @@ nonisolated extension ProtoBackupCommandRow: SwiftProtobuf.Message, SwiftProtobu
         case 14: try { try decoder.decodeRepeatedBytesField(value: &_storage._present) }()
         case 15: try { try decoder.decodeRepeatedBytesField(value: &_storage._missing) }()
         case 16: try { try decoder.decodeSingularMessageField(value: &_storage._history) }()
+        case 17: try { try decoder.decodeSingularMessageField(value: &_storage._merge) }()
         default: break
         }
       }
@@ -8898,6 +8943,9 @@ nonisolated extension ProtoBackupCommandRow: SwiftProtobuf.Message, SwiftProtobu
       try { if let v = _storage._history {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 16)
       } }()
+      try { if let v = _storage._merge {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 17)
+      } }()
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -8923,10 +8971,70 @@ nonisolated extension ProtoBackupCommandRow: SwiftProtobuf.Message, SwiftProtobu
         if _storage._present != rhs_storage._present {return false}
         if _storage._missing != rhs_storage._missing {return false}
         if _storage._history != rhs_storage._history {return false}
+        if _storage._merge != rhs_storage._merge {return false}
         return true
       }
       if !storagesAreEqual {return false}
     }
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension ProtoMergeStepRow: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".MergeStepRow"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}kind\0\u{1}key\0\u{1}new\0\u{1}resources\0\u{1}facts\0\u{1}branches\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularUInt32Field(value: &self.kind) }()
+      case 2: try { try decoder.decodeSingularMessageField(value: &self._key) }()
+      case 3: try { try decoder.decodeSingularBoolField(value: &self.new) }()
+      case 4: try { try decoder.decodeRepeatedMessageField(value: &self.resources) }()
+      case 5: try { try decoder.decodeRepeatedMessageField(value: &self.facts) }()
+      case 6: try { try decoder.decodeRepeatedMessageField(value: &self.branches) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if self.kind != 0 {
+      try visitor.visitSingularUInt32Field(value: self.kind, fieldNumber: 1)
+    }
+    try { if let v = self._key {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
+    } }()
+    if self.new != false {
+      try visitor.visitSingularBoolField(value: self.new, fieldNumber: 3)
+    }
+    if !self.resources.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.resources, fieldNumber: 4)
+    }
+    if !self.facts.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.facts, fieldNumber: 5)
+    }
+    if !self.branches.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.branches, fieldNumber: 6)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: ProtoMergeStepRow, rhs: ProtoMergeStepRow) -> Bool {
+    if lhs.kind != rhs.kind {return false}
+    if lhs._key != rhs._key {return false}
+    if lhs.new != rhs.new {return false}
+    if lhs.resources != rhs.resources {return false}
+    if lhs.facts != rhs.facts {return false}
+    if lhs.branches != rhs.branches {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -61,12 +61,7 @@ package struct RestoreTransfer {
             throw CommandFailure("node \(begun.node) runs an older release, which cannot restore a copy: upgrade it")
         }
         guard !begun.session.isEmpty else { return Findings(missingApprovals: begun.missingApprovals) }
-        let result = try await write(manifest, to: begun.session, at: begun.node)
-        return Findings(
-            missingApprovals: begun.missingApprovals,
-            federation: result.hasFederation ? FederationPart(result.federation) : nil,
-            protections: result.hasProtections ? BackupProtections(result.protections) : nil,
-            resourceCounts: ResourceTally(result.resources))
+        return Findings(begun, try await write(manifest, to: begun.session, at: begun.node))
     }
 
     /// Restores a tenant or a key, or rehearses that.
@@ -105,7 +100,7 @@ package struct RestoreTransfer {
         return try await call(.finishRestore, end, node: node)
     }
 
-    private func chunk(_ number: Int, of manifest: BackupManifest) async throws -> Data {
+    func chunk(_ number: Int, of manifest: BackupManifest) async throws -> Data {
         guard let chunk = try await archive.chunk(manifest.chunks[number]) else {
             throw CommandFailure("backup \(manifest.id): chunk \(manifest.chunks[number]) is missing or damaged")
         }
@@ -128,5 +123,15 @@ package struct RestoreTransfer {
         let watch = SessionWatch.start(of: node, client, timeout: timeout)
         defer { watch?.cancel() }
         return try await client.call(method, request, node: node, placement: archive.placement, timeout: timeout)
+    }
+}
+
+extension RestoreTransfer.Findings {
+    init(_ begun: Claviger_V1_StartRestoreResponse, _ result: Claviger_V1_RestoreResult) {
+        self.init(
+            missingApprovals: begun.missingApprovals,
+            federation: result.hasFederation ? FederationPart(result.federation) : nil,
+            protections: result.hasProtections ? BackupProtections(result.protections) : nil,
+            resourceCounts: ResourceTally(result.resources))
     }
 }

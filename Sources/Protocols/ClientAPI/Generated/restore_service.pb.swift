@@ -206,6 +206,18 @@ package nonisolated struct Claviger_V1_StartRestoreRequest: Sendable {
   /// StartRestore: this federation is a copy of the backup's, which may still run. Needs feature level 6.
   package var asCopy: Bool = false
 
+  /// StartRestore with replace, from feature level 6 on: any rows give way, also those of an open placement. They become
+  /// a remnant first.
+  package var giveWay: Bool = false
+
+  /// StartRestore, from feature level 6 on: a remnant as NODE/ID, in place of a manifest. Its chunks are asked for by
+  /// their numbers, and stay empty.
+  package var remnant: String = String()
+
+  package var placement: String = String()
+
+  package var approvals: [Claviger_V1_RemnantApproval] = []
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -224,12 +236,27 @@ package nonisolated struct Claviger_V1_StartRestoreResponse: Sendable {
   /// Of a rehearsal: how many approvers the real run would wait for.
   package var missingApprovals: UInt32 = 0
 
+  /// Of a remnant.
+  package var chunks: UInt32 = 0
+
+  /// A real run that has this has not begun.
+  package var remnantRequest: Claviger_V1_RemnantRequest {
+    get {_remnantRequest ?? Claviger_V1_RemnantRequest()}
+    set {_remnantRequest = newValue}
+  }
+  /// Returns true if `remnantRequest` has been explicitly set.
+  package var hasRemnantRequest: Bool {self._remnantRequest != nil}
+  /// Clears the value of `remnantRequest`. Subsequent reads from it will return its default value.
+  package mutating func clearRemnantRequest() {self._remnantRequest = nil}
+
   /// Repeats as_copy. Nodes before 0.4 ignore that field, so a caller must not go on without this one.
   package var asCopy: Bool = false
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
+
+  fileprivate var _remnantRequest: Claviger_V1_RemnantRequest? = nil
 }
 
 package nonisolated struct Claviger_V1_RestoreStageRequest: Sendable {
@@ -668,7 +695,7 @@ nonisolated extension Claviger_V1_RestoredFederation.Policy: SwiftProtobuf.Messa
 
 nonisolated extension Claviger_V1_StartRestoreRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".StartRestoreRequest"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}manifest\0\u{1}shares\0\u{1}rehearsal\0\u{1}redo\0\u{1}hold\0\u{1}replace\0\u{1}generation\0\u{1}tenant\0\u{1}key\0\u{3}skip_revocations\0\u{1}changes\0\u{3}as_copy\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}manifest\0\u{1}shares\0\u{1}rehearsal\0\u{1}redo\0\u{1}hold\0\u{1}replace\0\u{1}generation\0\u{1}tenant\0\u{1}key\0\u{3}skip_revocations\0\u{1}changes\0\u{3}as_copy\0\u{3}give_way\0\u{1}remnant\0\u{1}placement\0\u{1}approvals\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -688,6 +715,10 @@ nonisolated extension Claviger_V1_StartRestoreRequest: SwiftProtobuf.Message, Sw
       case 10: try { try decoder.decodeRepeatedStringField(value: &self.skipRevocations) }()
       case 11: try { try decoder.decodeRepeatedStringField(value: &self.changes) }()
       case 12: try { try decoder.decodeSingularBoolField(value: &self.asCopy) }()
+      case 13: try { try decoder.decodeSingularBoolField(value: &self.giveWay) }()
+      case 14: try { try decoder.decodeSingularStringField(value: &self.remnant) }()
+      case 15: try { try decoder.decodeSingularStringField(value: &self.placement) }()
+      case 16: try { try decoder.decodeRepeatedMessageField(value: &self.approvals) }()
       default: break
       }
     }
@@ -730,6 +761,18 @@ nonisolated extension Claviger_V1_StartRestoreRequest: SwiftProtobuf.Message, Sw
     if self.asCopy != false {
       try visitor.visitSingularBoolField(value: self.asCopy, fieldNumber: 12)
     }
+    if self.giveWay != false {
+      try visitor.visitSingularBoolField(value: self.giveWay, fieldNumber: 13)
+    }
+    if !self.remnant.isEmpty {
+      try visitor.visitSingularStringField(value: self.remnant, fieldNumber: 14)
+    }
+    if !self.placement.isEmpty {
+      try visitor.visitSingularStringField(value: self.placement, fieldNumber: 15)
+    }
+    if !self.approvals.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.approvals, fieldNumber: 16)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -746,6 +789,10 @@ nonisolated extension Claviger_V1_StartRestoreRequest: SwiftProtobuf.Message, Sw
     if lhs.skipRevocations != rhs.skipRevocations {return false}
     if lhs.changes != rhs.changes {return false}
     if lhs.asCopy != rhs.asCopy {return false}
+    if lhs.giveWay != rhs.giveWay {return false}
+    if lhs.remnant != rhs.remnant {return false}
+    if lhs.placement != rhs.placement {return false}
+    if lhs.approvals != rhs.approvals {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -753,7 +800,7 @@ nonisolated extension Claviger_V1_StartRestoreRequest: SwiftProtobuf.Message, Sw
 
 nonisolated extension Claviger_V1_StartRestoreResponse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".StartRestoreResponse"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}session\0\u{1}node\0\u{3}missing_approvals\0\u{4}\u{9}as_copy\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}session\0\u{1}node\0\u{3}missing_approvals\0\u{2}\u{5}chunks\0\u{3}remnant_request\0\u{4}\u{3}as_copy\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -764,6 +811,8 @@ nonisolated extension Claviger_V1_StartRestoreResponse: SwiftProtobuf.Message, S
       case 1: try { try decoder.decodeSingularBytesField(value: &self.session) }()
       case 2: try { try decoder.decodeSingularStringField(value: &self.node) }()
       case 3: try { try decoder.decodeSingularUInt32Field(value: &self.missingApprovals) }()
+      case 8: try { try decoder.decodeSingularUInt32Field(value: &self.chunks) }()
+      case 9: try { try decoder.decodeSingularMessageField(value: &self._remnantRequest) }()
       case 12: try { try decoder.decodeSingularBoolField(value: &self.asCopy) }()
       default: break
       }
@@ -771,6 +820,10 @@ nonisolated extension Claviger_V1_StartRestoreResponse: SwiftProtobuf.Message, S
   }
 
   package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
     if !self.session.isEmpty {
       try visitor.visitSingularBytesField(value: self.session, fieldNumber: 1)
     }
@@ -780,6 +833,12 @@ nonisolated extension Claviger_V1_StartRestoreResponse: SwiftProtobuf.Message, S
     if self.missingApprovals != 0 {
       try visitor.visitSingularUInt32Field(value: self.missingApprovals, fieldNumber: 3)
     }
+    if self.chunks != 0 {
+      try visitor.visitSingularUInt32Field(value: self.chunks, fieldNumber: 8)
+    }
+    try { if let v = self._remnantRequest {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 9)
+    } }()
     if self.asCopy != false {
       try visitor.visitSingularBoolField(value: self.asCopy, fieldNumber: 12)
     }
@@ -790,6 +849,8 @@ nonisolated extension Claviger_V1_StartRestoreResponse: SwiftProtobuf.Message, S
     if lhs.session != rhs.session {return false}
     if lhs.node != rhs.node {return false}
     if lhs.missingApprovals != rhs.missingApprovals {return false}
+    if lhs.chunks != rhs.chunks {return false}
+    if lhs._remnantRequest != rhs._remnantRequest {return false}
     if lhs.asCopy != rhs.asCopy {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true

@@ -56,6 +56,7 @@ extension KMSError.Reason {
         case .auditRetained: "auditRetained"
         case .auditRetentionUnknown: "auditRetentionUnknown"
         case .noCustodians: "noCustodians"
+        case .sharesRequired: "sharesRequired"
         case .placementNotOpen: "placementNotOpen"
         case .placementNotEmpty: "placementNotEmpty"
         case .restoreRunning: "restoreRunning"

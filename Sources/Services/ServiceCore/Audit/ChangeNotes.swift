@@ -32,7 +32,8 @@ extension KeyCommand.Body {
             return custodians.map { Self.fingerprint(of: $0.publicKey, heldBy: $0.principal) }
         case .backup(.reportShares(_, let missing)) where !missing.isEmpty:
             return [.backup(.sharesMissing(checkValues: missing))]
-        case .resources(let changes), .backup(.restoration(.addResources(let changes, _))):
+        case .resources(let changes), .backup(.restoration(.addResources(let changes, _))),
+            .backup(.merge(.resources(let changes), _)):
             let listed = changes.compactMap(Self.revocation(by:)) + changes
             let digest = { (bytes: [UInt8]) -> [UInt8] in (try? sha256(of: bytes)) ?? [] }
             return listed.compactMap { ResourceEffect($0, kinds: .shipped, digest: digest) }.map(AuditEffect.resource)

@@ -1,4 +1,4 @@
-package import KeyModel
+import KeyModel
 package import KeyReplication
 
 /// What services ask about the resources of all kinds.
@@ -11,13 +11,5 @@ extension KeyView {
             if count > 0 { counts[kind.name] = count }
         }
         return counts
-    }
-
-    /// The resource that keeps a key from getting this name, if there is one.
-    package func resource(sharing name: KeyName) -> Resource? {
-        for kind in resourceCatalog.kinds where kind.has(.sharesKeyNames) {
-            if let found = resource(ResourceID(kind: kind.number, tenant: name.tenant, name: name.key)) { return found }
-        }
-        return nil
     }
 }

@@ -427,5 +427,6 @@ enum PinnedRefusals {
         2702 tooManySources(count) quotaExceeded
         2703 mergeNotBegun(name) generationConflict
         2704 warningsChanged() generationConflict
+        2710 mergeOvertaken(key) generationConflict
         """
 }

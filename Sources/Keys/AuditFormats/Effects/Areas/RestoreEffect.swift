@@ -63,6 +63,14 @@ package enum RestoreEffect: Hashable, Sendable {
     case lostWritesRepeated(count: Int)
     case warningsAcknowledged
     case concluded
+
+    // Merges
+    case sourceOpened(String, custodians: [String], isRehearsal: Bool)
+    case sourceChunk(Int, source: String)
+    case versionsMerged(count: Int, source: String)
+    case sourceMerged(String, isComplete: Bool)
+    case sourceDiscarded(String, isRehearsal: Bool)
+    case closedForSource(String)
 }
 
 extension RestoreEffect: EffectArea {
@@ -99,6 +107,14 @@ extension RestoreEffect: EffectArea {
         case .lostWritesRepeated(let count): "redo of \(count) lost writes"
         case .warningsAcknowledged: "warnings of lost writes acknowledged"
         case .concluded: "recovery concluded"
+        case .sourceOpened(let name, let custodians, let isRehearsal):
+            "source \(name) opened for a \(isRehearsal ? "rehearsal" : "merge"), shares: [\(EffectText.commas(custodians))]"
+        case .sourceChunk(let number, let name): "chunk \(number) of source \(name)"
+        case .versionsMerged(let count, let name): "\(count) versions merged from source \(name)"
+        case .sourceMerged(let name, let isComplete): "source \(name) merged \(isComplete ? "wholly" : "partly")"
+        case .sourceDiscarded(let name, let isRehearsal):
+            "discard of source \(name) \(isRehearsal ? "rehearsed" : "done")"
+        case .closedForSource(let name): "placement closed for source \(name)"
         }
     }
 
@@ -130,6 +146,14 @@ extension RestoreEffect: EffectArea {
         Form("adoption of group # on *") { .adopted(group: $0.number(0), voters: $0.list(1)) },
         Form("remnant % written") { .remnantWritten(id: $0[0]) },
         Form("remnant % erased") { .remnantErased(id: $0[0]) },
+        Form("source % opened for a %, shares: [*]") {
+            .sourceOpened($0[0], custodians: $0.list(2), isRehearsal: $0[1] == "rehearsal")
+        },
+        Form("chunk # of source %") { .sourceChunk($0.number(0), source: $0[1]) },
+        Form("# versions merged from source %") { .versionsMerged(count: $0.number(0), source: $0[1]) },
+        Form("source % merged %") { .sourceMerged($0[0], isComplete: $0[1] == "wholly") },
+        Form("discard of source % %") { .sourceDiscarded($0[0], isRehearsal: $0[1] == "rehearsed") },
+        Form("placement closed for source %") { .closedForSource($0[0]) },
         Form("source % noted") { .sourceNoted($0[0]) },
         Form("redo of # lost writes") { .lostWritesRepeated(count: $0.number(0)) },
     ]
