@@ -696,7 +696,8 @@ let package = Package(
         .testTarget(name: "VaultAPITests", dependencies: ["HTTPFormats", "KeyModel", "VaultAPI", nioHTTP1]),
         .testTarget(name: "PolicyTextTests", dependencies: ["KeyModel", "PolicyText", "TestSupport"]),
         .testTarget(
-            name: "AdministrationTests", dependencies: ["Administration", "ClientAPI", "KeyModel", "PolicyText"]),
+            name: "AdministrationTests",
+            dependencies: ["Administration", "ClientAPI", "KeyModel", "PolicyText", "Verification"]),
         .testTarget(
             name: "BackupJobsTests",
             dependencies: [

@@ -26,6 +26,8 @@ package struct DisasterFacts: Hashable, Sendable {
         package var highestLevel = FeatureLevel.highest
         /// How far its date is from that of the planner, in milliseconds.
         package var clockOffset: Int64 = 0
+        /// The nodes that turn it away although their disks have counted fewer restores than its own.
+        package var displacedBy: [String] = []
 
         package init(_ name: String, _ state: State) {
             self.name = name

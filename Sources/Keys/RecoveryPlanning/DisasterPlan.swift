@@ -77,6 +77,7 @@ package struct DisasterPlan: Hashable, Sendable {
             switch node.state {
             case .silent: break
             case .empty: add(.rejoinEmpty(node: node.name), isReady: isReady, facts)
+            case .foreign where !node.displacedBy.isEmpty: add(.stopFormerDisks(node.displacedBy, displaced: node.name))
             case .foreign: add(.salvage(node: node.name))
             case .fenced where node.highestLevel < FeatureLevel.markedHistories: add(.upgradeNode(node.name))
             case .fenced: add(.rejoinWithStores(node: node.name), isReady: isReady, facts)
@@ -107,7 +108,13 @@ package struct DisasterPlan: Hashable, Sendable {
         if !replacements.isEmpty { add(.replaceNodes(replacements), isReady: isReady, facts) }
         for node in facts.nodes(.silent) where replacements[node] == nil {
             let blocked = facts.placements.filter { facts.absentFounders(of: $0).contains(node) }
-            add(.startNode(node, neededBy: blocked.map(\.name)))
+            if blocked.isEmpty, let left = facts.placements.first(where: { facts.lastCopies(of: $0).contains(node) }) {
+                add(.startFormerHolder(node, of: left.name))
+            } else {
+                add(
+                    facts.isSpareNonVoter(node) ? .startNonVoter(node) : .startNode(node, neededBy: blocked.map(\.name))
+                )
+            }
         }
     }
 }
@@ -130,6 +137,18 @@ extension DisasterFacts {
     /// The nodes that a recovery of the group fences.
     func lostVoters(of group: Group) -> [String] {
         group.voters.filter { voter in node(voter) != nil && !survivors(of: group).contains { $0.node == voter } }
+    }
+
+    /// Whether the node can be removed without a successor. A removal needs a majority in each group.
+    func isSpareNonVoter(_ node: String) -> Bool {
+        let groups = [directory] + placements.map(\.group)
+        return placements.contains { $0.nonVoters.contains(node) } && !placements.contains { $0.holders.contains(node) }
+            && groups.allSatisfy { $0.hasMajority && !$0.voters.contains(node) }
+    }
+
+    /// The former holders that may still have a placement of which no node that answers has a replica.
+    func lastCopies(of placement: Placement) -> [String] {
+        placement.group.hasMajority || !placement.group.replicas.isEmpty ? [] : placement.unwiped
     }
 
     /// The silent holders of a placement that has no replica left. A restore requires each to say that it is empty.

@@ -9,8 +9,17 @@ extension PlanNeed {
         switch self {
         case .startNode(let node, let groups):
             let need = groups.isEmpty ? "" : ", which \(groups.listed) cannot do without"
-            return "start \(node)\(need): with its disk if that still exists, otherwise with an empty one. If the "
-                + "machine is lost for good, add a node and run 'claviger recover --replace \(node)=NEW'"
+            return "start \(node)\(need): \(Self.withItsDisk). If the machine is lost for good, add a node and run "
+                + "'claviger recover --replace \(node)=NEW'"
+        case .startNonVoter(let node):
+            return "start \(node): \(Self.withItsDisk). If the machine is lost for good, run 'claviger node remove "
+                + "\(node) --abandon \(node)'"
+        case .startFormerHolder(let node, let name):
+            return "start \(node) with its disk: it held \(name) earlier, and may have the last copy. If that disk is "
+                + "lost, start the node with an empty one"
+        case .stopFormerDisks(let former, let node):
+            return "keep the disk of \(node), which has the restored history: stop \(former.listed), set their disks "
+                + "aside, and start them with the disks that they had since the restore"
         case .salvage(let node):
             return "\(node) runs on a disk that cannot rejoin: stop it, move its data directory to OLD, and start it "
                 + "with its latest disk or an empty one, and with '--salvage OLD'"
@@ -30,8 +39,9 @@ extension PlanNeed {
             return "\(name ?? "the directory") has two leaders: repair the network between the nodes, so that the side "
                 + "that has lost learns of its fence"
         case .backups(let name):
-            return "\(name) has none of its former keys: run 'claviger recover --backups LOCATION', or start a node "
-                + "with a disk that has them. To go on without them, run 'claviger recover \(name) --from serving'"
+            return "no node that answers has the former keys of \(name): start a node with a disk that has them, or "
+                + "run 'claviger recover --backups LOCATION'. If the placement serves, 'claviger recover \(name) "
+                + "--from serving' goes on without them"
         case .base(let name, let sources):
             return "\(name) shares no history with \(sources.map(\.phrase).listed): choose whose policies and names "
                 + "count with 'claviger recover \(name) --from \(sources.first?.description ?? "SOURCE")' or "
@@ -69,6 +79,9 @@ extension PlanNeed {
         case .refusal(let step, let detail): return "cannot \(step.text): \(detail)"
         }
     }
+
+    private static let withItsDisk =
+        "with its disk if that still exists, because it may have the only copy of a key, or else with an empty one"
 
     private static let withoutAbsentNodes =
         "If a machine is lost for good and the federation is new, set it up again from a topology without that node"

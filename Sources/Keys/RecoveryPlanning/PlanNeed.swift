@@ -4,6 +4,12 @@ package import KeyModel
 package enum PlanNeed: Hashable, Sendable {
     /// `neededBy` are the groups that cannot work without the node.
     case startNode(String, neededBy: [String])
+    /// The node votes in no group, so it needs no successor.
+    case startNonVoter(String)
+    /// The node has left a placement that has no other replica, and has not wiped its own.
+    case startFormerHolder(String, of: String)
+    /// The node has the restored history, and nodes on disks from before the restore turn it away.
+    case stopFormerDisks([String], displaced: String)
     /// The node runs on a disk that cannot rejoin.
     case salvage(node: String)
     /// The node's program would erase what it should keep as a remnant.
@@ -40,7 +46,8 @@ package enum PlanNeed: Hashable, Sendable {
     /// Names the kind of need for programs.
     package var kind: String {
         switch self {
-        case .startNode: "start-node"
+        case .startNode, .startNonVoter, .startFormerHolder: "start-node"
+        case .stopFormerDisks: "stop-former-disks"
         case .salvage: "salvage"
         case .upgradeNode: "upgrade-node"
         case .upgrade: "upgrade"
@@ -65,13 +72,14 @@ package enum PlanNeed: Hashable, Sendable {
 
     package var placement: String? {
         switch self {
-        case .startNode, .salvage, .upgradeNode, .setUp, .setClock: nil
+        case .startNode, .startNonVoter, .stopFormerDisks, .salvage, .upgradeNode, .setUp, .setClock: nil
         case .network(let name): name
         case .refusal(let step, _): step.placement
         case .stalled(let wait): wait.placement
         case .upgrade(let name, _), .backups(let name), .base(let name, _), .source(let name, _), .naming(let name, _),
             .leftover(let name, _), .brokenRemnant(let name, _), .laterHistory(let name, _), .open(let name, _),
-            .shares(let name, _, _, _), .approvals(let name, _), .copyOrOriginal(let name):
+            .shares(let name, _, _, _), .approvals(let name, _), .copyOrOriginal(let name),
+            .startFormerHolder(_, let name):
             name
         }
     }
@@ -80,7 +88,8 @@ package enum PlanNeed: Hashable, Sendable {
     package var node: String? {
         switch self {
         case .startNode(let node, _), .salvage(let node), .upgradeNode(let node), .setClock(let node),
-            .brokenRemnant(_, let node), .laterHistory(_, let node), .shares(_, _, let node, _):
+            .brokenRemnant(_, let node), .laterHistory(_, let node), .shares(_, _, let node, _),
+            .startNonVoter(let node), .startFormerHolder(let node, _), .stopFormerDisks(_, let node):
             node
         case .refusal(let step, _): step.node
         default: nil

@@ -17,11 +17,6 @@ struct NonVoterJudgementTests {
         sample(down: down).findings().filter { $0.check == .quorum }.map { "\($0.severity) \($0.text)" }
     }
 
-    @Test func `a lost non-voter needs no successor`() {
-        #expect(sample(down: ["n4"]).advice(.node, "n4").hasSuffix("claviger node remove n4 --abandon n4"))
-        #expect(sample(down: ["n2"]).advice(.node, "n2").hasSuffix("replace n2 --with NEW --abandon n2"))
-    }
-
     @Test func `absent non-voters cost no margin, and the doctor says what waits for them`() {
         #expect(
             quorumFindings(down: ["n3", "n4"]) == [
@@ -34,13 +29,6 @@ struct NonVoterJudgementTests {
     @Test func `working non-voters make no majority`() {
         #expect(
             quorumFindings(down: ["n1", "n2"]) == ["failure 1 of 3 voters work: there is no majority, so writes fail"])
-    }
-
-    @Test func `the advice to recover from non-voters says what to do without an epoch key`() {
-        let alone = sample(down: ["n0", "n1", "n2"]).advice(.quorum, "eu")
-        let withVoter = sample(down: ["n1", "n2"]).advice(.quorum, "eu")
-        #expect(alone.contains("lack an epoch key") && alone.contains("'claviger node rejoin NODE --keep-stores'"))
-        #expect(withVoter.hasSuffix("'claviger placement recover eu'"))
     }
 
     private func drill(_ region: String, voters: [String], broken: String = "") throws -> DrillPlan {

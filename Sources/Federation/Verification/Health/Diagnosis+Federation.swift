@@ -30,7 +30,7 @@ extension Diagnosis {
         for group in groups {
             examineQuorum(of: group, health.recovery)
             examineNonVoters(of: group)
-            examineHistory(of: group)
+            examineHistory(of: group, health.recovery)
         }
         for finding in ofPlacements.findings + health.policyFindings + health.recovery.findings { add(finding) }
         examineLosses(among: health.nodes, of: groups, planned: regions)
@@ -41,9 +41,12 @@ extension Diagnosis {
     private mutating func examine(_ report: Report, _ recovery: RecoveryHints) {
         let node = report.node
         for var finding in report.findings where !finding.check.isAboutPlacement && finding.check != .serving {
-            if finding.check == .membership {
-                // The line of the check `node` says as much.
-                guard finding.severity != .ok else { continue }
+            // The line of the check `node` says as much.
+            if finding.check == .membership, finding.severity == .ok { continue }
+            let hasStopped = node.facts.replicas.contains {
+                $0.stopped != nil && $0.placement == finding.placement ?? ""
+            }
+            if finding.check == .membership || finding.check == .node && finding.severity != .ok && hasStopped {
                 finding.advice = recovery.nodes[node.name].map(Diagnosis.printable) ?? finding.advice
             }
             add(finding)
@@ -203,7 +206,7 @@ extension Diagnosis {
             + "leader"
     }
 
-    private mutating func examineHistory(of group: GroupHealth) {
+    private mutating func examineHistory(of group: GroupHealth, _ recovery: RecoveryHints) {
         let advice =
             "stop the nodes that the last recovery or restore gave up, and keep their disks and audit logs: they may "
             + "have writes that the other nodes lack"
@@ -216,15 +219,14 @@ extension Diagnosis {
             add(
                 .failure, .history, group.name,
                 "\(restored) has the restored history, but an earlier history is still at \(names)",
-                advice: "stop \(names), set their disks aside, and start them with the disks that they had since the "
-                    + "restore; keep the disk of \(restored)")
+                advice: recovery.nodes[restored] ?? advice)
         }
         if let node = group.holderOfLaterHistory {
             let names = group.running.map(\.node).joined(separator: ", ")
             add(
                 .failure, .history, group.name,
                 "\(node) has a later history than the one in service at \(names), which may serve disabled keys",
-                advice: "keep the disk of \(node), and run 'claviger recover'")
+                advice: recovery.nodes[node] ?? "keep the disk of \(node), and run 'claviger recover'")
         }
         guard let (one, other) = group.diverged else { return }
         add(

@@ -186,11 +186,11 @@ extension Diagnosis {
         case .loading:
             text = "a restore has not finished, so the placement serves no requests"
             advice =
-                "if no restore is running, run 'claviger restore \(name)' again with the same options, or abandon it "
-                + "with 'claviger restore \(name) --abandon'"
+                "if no restore is running, run 'claviger recover' or 'claviger restore \(name)' again with the same "
+                + "options, or abandon the restore with 'claviger restore \(name) --abandon'"
         case .redoing:
             text = "lost disables and revocations have not been repeated yet, so the placement serves no requests"
-            advice = "run 'claviger placement open \(name) --redo --audit FILE'"
+            advice = "run 'claviger recover --audit FILE', or 'claviger placement open \(name) --redo --audit FILE'"
         case .held:
             text = "is held after a restore or recovery, so only operators are served"
             advice = "check the placement's keys and policies, then run 'claviger placement open \(name)'"

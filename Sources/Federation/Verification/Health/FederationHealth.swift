@@ -107,7 +107,7 @@ package struct GroupHealth {
     /// The replicas that wait for a recovery, also at fenced nodes.
     private let waiting: [View]
     /// A node that is turned away although it has counted more restores than those that turn it away.
-    let displaced: (restored: String, former: [String])?
+    package let displaced: (restored: String, former: [String])?
 
     package init(_ group: FederationHealth.Group, among nodes: [FederationHealth.Node]) {
         func views(at nodes: [FederationHealth.Node]) -> [View] {

@@ -12,7 +12,13 @@ extension FederationSurvey {
         facts.featureLevel = featureLevel
         facts.nodes = health.nodes.map(node(from:))
         for group in health.groups {
-            let replicas = self.group(GroupHealth(group, among: health.nodes), id: group.id)
+            let judged = GroupHealth(group, among: health.nodes)
+            if let (restored, former) = judged.displaced,
+                let place = facts.nodes.firstIndex(where: { $0.name == restored })
+            {
+                facts.nodes[place].displacedBy = former
+            }
+            let replicas = self.group(judged, id: group.id)
             guard let described = federation.placements.first(where: { $0.group == group.id }) else {
                 facts.directory = replicas
                 continue
