@@ -701,8 +701,8 @@ let package = Package(
         .testTarget(
             name: "BackupJobsTests",
             dependencies: [
-                "Administration", "Backup", "BackupJobs", "Bytes", "ClientAPI", "KeyCrypto", "ObjectStorage",
-                "TestSupport",
+                "Administration", "Backup", "BackupJobs", "Bytes", "ClientAPI", "KeyCrypto", "KeyModel",
+                "ObjectStorage", "RecoveryPlanning", "TestSupport",
             ]),
         .testTarget(
             name: "AuditExportTests",

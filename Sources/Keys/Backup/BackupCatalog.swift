@@ -47,6 +47,13 @@ package struct BackupCatalog: Sendable {
     /// Zero if no backup counts a restore.
     package var highestGeneration: UInt64 { backups.compactMap(\.generation).max() ?? 0 }
 
+    /// The generation of a restore from a backup: one above the highest of its federation ID, so that the next backup
+    /// is the newest one here.
+    package func nextGeneration(after chosen: BackupManifest) -> UInt64 {
+        let highest = max(chosen.generation ?? 0, filter { $0.cluster == chosen.cluster }.highestGeneration)
+        return highest == .max ? highest : highest + 1
+    }
+
     /// Without the other backups. Nothing says what a damaged manifest is, so those stay.
     package func filter(_ isKept: (BackupSummary) -> Bool) -> BackupCatalog {
         BackupCatalog(backups.filter(isKept), damaged: damaged)
@@ -63,7 +70,8 @@ package struct BackupCatalog: Sendable {
 
     /// For a reader that is no federation: the backups of copies count only where there are no others.
     package var withoutCopies: BackupCatalog {
-        backups.allSatisfy { $0.owner == backups.first?.owner } ? self : filter { $0.owner.copy == nil }
+        let isOfOneFederation = backups.allSatisfy { $0.owner == backups.first?.owner }
+        return isOfOneFederation ? self : filter { $0.owner.copy == nil }
     }
 
     /// With the knowledge that no restore lies between some backups, whether they have a generation or not. Where none

@@ -41,7 +41,7 @@ package struct BackupSummary: Hashable, Sendable {
     package var cluster: String { owner.cluster }
 
     /// Saves memory where a later backup that ends under the same mark has the others.
-    package mutating func dropEarlierMarks() { trail = trail?.suffix(1) }
+    mutating func dropEarlierMarks() { trail = trail?.suffix(1) }
 
     /// What a damaged manifest still claims, if its first line can be read. It may only ever be a reason to refuse.
     package init?(salvaging file: [UInt8]) {

@@ -18,6 +18,8 @@ package struct ShareSchedule: Sendable {
         package let heldBy: [String]
         /// Nil where the placement orders its backups by date only.
         package var standing: Standing?
+        /// Whether they open a backup that must still be merged or discarded.
+        package var opensSource = false
 
         package init(epoch: UInt32, checkValue: String, lastBackup: Int64, wipeAfter: Int64, heldBy: [String]) {
             self.epoch = epoch
@@ -60,8 +62,8 @@ package struct ShareSchedule: Sendable {
         }
     }
 
-    /// Whether the date of the shares has come, and a whole backup exists that does not need them.
-    package func isDue(_ entry: Entry) -> Bool { entry.wipeAfter <= now && isSuperseded(entry) }
+    /// Whether the date of the shares has come, a whole backup exists that does not need them, and no source does.
+    package func isDue(_ entry: Entry) -> Bool { entry.wipeAfter <= now && isSuperseded(entry) && !entry.opensSource }
 
     /// Whether the newest whole backup may need these shares.
     package func isOfNewestBackup(_ entry: Entry) -> Bool { !isSuperseded(entry) && !isUnfinished(entry) }

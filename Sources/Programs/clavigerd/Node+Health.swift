@@ -9,6 +9,7 @@ import LeaseOperations
 import MetricsPort
 import NodeEndpoints
 import Raft
+import RecoveryOperations
 import Sealing
 import ServiceCore
 import Serving
@@ -189,7 +190,7 @@ extension Node {
             }
         let isConfirmed = runtime.age(now: monotonicNow()).map { $0 / 1_000_000 <= record.placement.maxStaleness }
         if isConfirmed == true, record.restoreRefusal == nil {
-            facts.backups = BackupFacts(runtime.view, generation: record.generation)
+            facts.backups = BackupFacts(runtime.view, generation: record.generation, in: core.directory.state)
             facts.heldDestructions = runtime.view.keysWithHeldDestruction
             if runtime.view.resourceCount(of: .secretSchedule) > 0 {
                 facts.overdueSchedules = runtime.view.overdueScheduleCount(now: Self.wallClock())
@@ -276,7 +277,7 @@ extension NodeFacts.Seal {
 }
 
 extension BackupFacts {
-    fileprivate init(_ view: KeyView, generation: UInt64) {
+    fileprivate init(_ view: KeyView, generation: UInt64, in directory: DirectoryState) {
         self.init()
         let settings = view.backupSettings
         hasCustodians = !settings.custodians.isEmpty
@@ -285,6 +286,8 @@ extension BackupFacts {
         lastBackupAt = settings.lastBackupAt
         isRestoredSinceBackup = generation > settings.newest?.position.generation ?? 0
         let opening = Self.escrows(openingNewestIn: view)
+        let status = BackupStatus(view, in: directory)
+        sources = view.history.openSources.map(\.name).filter { !$0.isRemnant }.map(\.id)
         escrows = view.escrows.map { row in
             let shares = row.shares.filter { $0.confirmedAt == nil }.map {
                 Share(custodian: $0.custodian, checkedAt: $0.checkedAt, isMissing: $0.isMissing)
@@ -293,7 +296,7 @@ extension BackupFacts {
             escrow.opensNewest = opening.contains(row)
             escrow.hasFormerCustodians = row.isClosed
             escrow.issuedAt = row.lastBackupAt
-            escrow.wipeAfter = row.wipeAfter
+            escrow.wipeAfter = status.expectsWipe(of: row) ? row.wipeAfter : 0
             return escrow
         }
     }

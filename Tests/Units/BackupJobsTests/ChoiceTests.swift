@@ -43,8 +43,8 @@ struct ChoiceTests {
         let site = try await Site([Saved(day: 1), foreign])
         let text = await failure { try await site.archive.choose(.newest) }
         #expect(text.contains("backups of 2 federations"))
-        #expect(try await site.archive.choose(.newest, ofCluster: "07").manifest.id == Saved(day: 1).id)
-        #expect(try await site.archive.choose(.named(foreign.id), ofCluster: "07").later.isEmpty)
+        #expect(try await site.archive.choose(.newest, for: BackupOwner(cluster: "07")).manifest.id == Saved(day: 1).id)
+        #expect(try await site.archive.choose(.named(foreign.id), for: BackupOwner(cluster: "07")).later.isEmpty)
     }
 
     @Test func aDamagedManifestThatMayBeTheNewestIsNeverPassedOverSilently() async throws {

@@ -1,6 +1,7 @@
 import Backup
 import BackupJobs
 import ClientAPI
+import KeyModel
 import ObjectStorage
 import Testing
 
@@ -19,13 +20,13 @@ struct PruneDecisionTests {
 
     @Test func backupsOfAnotherFederationAreNotOwn() {
         let all = BackupCatalog([Saved(day: 1).summary, Saved(day: 2, cluster: "08").summary])
-        #expect(retention().ownBackups(in: all).backups.map(\.id) == [Saved(day: 1).id])
+        #expect(retention().ownBackups(in: all, .unknown).backups.map(\.id) == [Saved(day: 1).id])
     }
 
     @Test func backupsOfTheRunningPlacementFollowThoseFromBeforeItsRestore() {
         let former = Saved(day: 1, index: 900, term: 9, generation: nil, epoch: 5)
         let restored = Saved(day: 2, index: 4, generation: nil)
-        let own = retention().ownBackups(in: BackupCatalog([former.summary, restored.summary]))
+        let own = retention().ownBackups(in: BackupCatalog([former.summary, restored.summary]), .unknown)
         #expect(own.backups.map(\.id) == [former.id, restored.id])
     }
 
@@ -66,13 +67,14 @@ struct PrunerTests {
     @discardableResult
     private func prune(
         _ site: Site, keeping kept: Set<String> = [], refusal: ObjectStoreError? = nil, isDryRun: Bool = false,
-        shares: ObjectLocation? = nil,
+        shares: ObjectLocation? = nil, ledger: RecordingLedger = RecordingLedger(),
         askNodes: @escaping () async throws -> Claviger_V1_BackupRetention = { retention() }
     ) async throws -> BackupPruner.Outcome {
         let store = StubbornStore(base: site.store, kept: kept, refusal: refusal)
         var pruner = BackupPruner(
             BackupArchive(store: store, location: site.location, placement: "eu"),
-            shares: ShareCheck(at: shares, isSkipped: shares == nil), isDryRun: isDryRun, askNodes: askNodes)
+            shares: ShareCheck(at: shares, isSkipped: shares == nil), ledger: ledger, isDryRun: isDryRun,
+            askNodes: askNodes)
         return try await pruner.run()
     }
 
@@ -87,6 +89,41 @@ struct PrunerTests {
         let kept = [Site.path(of: recent), "eu/chunks/notes.txt"] + recent.chunks.map(Site.path(ofChunk:))
         #expect(try await site.names() == kept.sorted())
         #expect(try await site.names(below: "us/").count == 1)
+    }
+
+    @Test func sparesTheLastBackupOfABranchUntilItIsMerged() async throws {
+        let site = try await Site(Fork.all)
+        let ledger = RecordingLedger(Fork.history())
+        #expect(try await prune(site, isDryRun: true, ledger: ledger).spared == [Fork.lost.id])
+        #expect(ledger.noted == [])
+        #expect(try await prune(site, ledger: ledger).removed == [Fork.common.id, Fork.lostEarly.id])
+        #expect(ledger.noted == [Fork.lost.id])
+        #expect(try await site.chunks() == ["lost", "present"])
+        #expect(try await prune(site, ledger: RecordingLedger(Fork.history(.merged))).removed == [Fork.lost.id])
+    }
+
+    @Test func aDiscardedBackupGoesAndTheOneBeforeItStays() async throws {
+        let outcome = try await prune(Site(Fork.all), ledger: RecordingLedger(Fork.history(.discarded)))
+        #expect(outcome.removed == [Fork.common.id, Fork.lost.id])
+    }
+
+    @Test func aBackupOfAnotherBranchIsNeverTheOneThatReplacesOlderOnes() async throws {
+        let site = try await Site([Fork.common, Fork.lost])
+        let outcome = try await prune(site, ledger: RecordingLedger(Fork.history(.discarded)))
+        #expect(outcome.newest == Fork.common.id)
+        #expect(!outcome.removed.contains(Fork.common.id))
+    }
+
+    @Test(arguments: [true, false])
+    func aCopyAndItsOriginalPruneOnlyTheirOwnBackups(isCopy: Bool) async throws {
+        let oldCopy = Saved(day: 11, generation: 1, chunks: ["old copy"], marks: [(1, 11)], copy: 7)
+        let recentCopy = Saved(day: 91, generation: 1, chunks: ["recent copy"], marks: [(1, 12)], copy: 7)
+        let site = try await Site([old, recent, oldCopy, recentCopy])
+        var terms = retention()
+        terms.copyMark = isCopy ? 7 : 0
+        let outcome = try await prune(site, askNodes: { terms })
+        #expect(outcome.removed == [isCopy ? oldCopy.id : old.id])
+        #expect(try await site.chunks() == ["common", isCopy ? "old" : "old copy", "recent", "recent copy"])
     }
 
     @Test func aDryRunCountsTheSameAndWritesNothing() async throws {

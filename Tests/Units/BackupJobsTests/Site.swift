@@ -4,7 +4,9 @@ import Bytes
 import ClientAPI
 import Foundation
 import KeyCrypto
+import KeyModel
 import ObjectStorage
+import Synchronization
 import TestSupport
 
 /// Milliseconds since 1970 of a day in 2020, so that no date of a test depends on the machine's clock.
@@ -24,6 +26,9 @@ struct Saved: Sendable {
     var cluster = "07"
     /// The contents of the chunks.
     var chunks: [String] = []
+    /// The trail, as the number of each mark with the index of its last write. With any, the format is 3.
+    var marks: [(id: UInt64, last: UInt64)] = []
+    var copy: UInt64?
 
     var time: Int64 { date(ofDay: day) }
     var id: String { manifest.id }
@@ -31,7 +36,10 @@ struct Saved: Sendable {
 
     var manifest: BackupManifest {
         var manifest = BackupManifest()
-        manifest.format = generation == nil ? 1 : 2
+        manifest.format = generation == nil ? 1 : marks.isEmpty ? 2 : 3
+        manifest.copy = copy
+        manifest.trail = Trail(
+            marks: marks.map { Trail.Mark(id: MarkID(high: 0, low: $0.id), term: $0.id, first: 1, last: $0.last) })
         manifest.generation = generation
         (manifest.cluster, manifest.placement, manifest.node, manifest.jurisdictions) = (cluster, "eu", "a", ["EU"])
         (manifest.time, manifest.term, manifest.index) = (time, term, index ?? UInt64(day))
@@ -71,6 +79,28 @@ func retention(epochs: [UInt32] = [1], isBackupUnfinished: Bool = false) -> Clav
     return terms
 }
 
+/// A placement that has a history, and keeps the names of the backups that it is told of.
+final class RecordingLedger: SourceLedger, Sendable {
+    private let history: KnownHistory
+    private let names = Mutex<[String]>([])
+
+    init(_ history: KnownHistory = KnownHistory()) { self.history = history }
+
+    var noted: [String] { names.withLock { $0 } }
+
+    func knownHistory(ofPlacement placement: String) -> KnownHistory { history }
+
+    func note(_ manifest: [UInt8], in placement: String) throws {
+        let id = try BackupManifest(file: manifest).id
+        names.withLock { $0.append(id) }
+    }
+}
+
+extension BackupBranches {
+    /// As below feature level 6.
+    static let unknown = BackupBranches(BackupCatalog([]), beside: KnownHistory())
+}
+
 /// A location in a temporary folder.
 final class Site: Sendable {
     let location: ObjectLocation
@@ -85,6 +115,8 @@ final class Site: Sendable {
     }
 
     var archive: BackupArchive { BackupArchive(store: store, location: location, placement: "eu") }
+
+    func catalog() async throws -> BackupCatalog { try await archive.catalog() }
 
     static func path(of backup: Saved) -> String { "eu/manifests/\(backup.id)" }
     static func path(ofChunk content: String) -> String { "eu/chunks/\(BackupCipher.name(of: Array(content.utf8)))" }

@@ -1,6 +1,8 @@
 import Backup
 import BackupJobs
 import Bytes
+import ClientAPI
+import Foundation
 import ObjectStorage
 import Testing
 
@@ -83,6 +85,30 @@ struct WipePlanTests {
         #expect(plan.unlisted.map(\.name) == [unlisted.name])
         #expect(plan.pastUnlisted.map(\.name) == (isPast ? [unlisted.name] : []))
         #expect(plan.strays.map(\.checkValue) == [hex(8)])
+    }
+
+    @Test func aCopyWipesNoShareThatItDoesNotList() throws {
+        let original = file(try share(ofEpoch: 9, wipeAfter: date(ofDay: 59)))
+        var shares = sharesOfAnn(try files(whole: [2, 3]) + [original])
+        shares.isOfCopy = true
+        #expect(try WipePlan(shares, lost: []).pastUnlisted.isEmpty)
+    }
+
+    @Test("The share of a source is not due, whether dates or the history order the backups", arguments: [true, false])
+    func sharesOfASource(isOrderedByHistory: Bool) {
+        var settings = Claviger_V1_BackupSettings()
+        settings.isOrderedByHistory = isOrderedByHistory
+        settings.lastBackup = date(ofDay: 3)
+        for epoch in UInt32(1)...3 {
+            var escrow = Claviger_V1_BackupSettings.Escrow()
+            (escrow.epoch, escrow.checkValue) = (epoch, .init(checkValue(ofEpoch: epoch)))
+            (escrow.lastBackup, escrow.wipeAfter) = (date(ofDay: Int64(epoch)), date(ofDay: 4))
+            (escrow.opensSource, escrow.opensNewest, escrow.isNeeded) = (epoch == 2, epoch == 3, epoch >= 2)
+            settings.escrows.append(escrow)
+        }
+        let schedule = ShareSchedule(settings)
+        #expect(schedule.entries.map(schedule.isDue) == [true, false, false])
+        #expect(schedule.entries.map(schedule.isOfNewestBackup) == [false, false, true])
     }
 
     @Test(

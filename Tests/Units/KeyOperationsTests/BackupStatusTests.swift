@@ -24,6 +24,22 @@ struct BackupStatusTests {
         #expect(needed(escrows, newest: 2, at: 50) == [false, false, true, true])
     }
 
+    @Test("Those of a source are needed, and a copy lists none of its original's")
+    func sourcesAndCopies() {
+        var escrows = [escrow(1, at: 1, isRestored: true), escrow(2, at: 2, isRestored: true), escrow(3, at: 3)]
+        for place in escrows.indices { escrows[place].shares = [ShareWipe(custodian: "ann")] }
+        var settings = BackupSettings()
+        settings.newest = NewestBackup(position: .init(generation: 1, term: 1, index: 1), epochKeys: [[3]])
+        var source = MergeSource(SourceName(backup: "B"), digest: [], end: nil)
+        source.epochKeys = [.init(number: EpochNumber(2), checkValue: [2])]
+        let status = BackupStatus(settings, escrows: escrows, featureLevel: FeatureLevel.highest, sources: [source])
+        #expect(escrows.map(status.isNeeded) == [false, true, true])
+        #expect(escrows.map(status.expectsWipe) == [true, false, true])
+        let copy = BackupStatus(settings, escrows: escrows, featureLevel: FeatureLevel.highest, isCopy: true)
+        #expect(copy.escrows == [escrows[2]])
+        #expect(escrows.map(copy.expectsWipe) == [false, false, true])
+    }
+
     @Test("Those of a restored backup are needed, though it has only the backup before it on record")
     func afterRestore() {
         let escrows = [1, 2, 3].map { escrow($0, at: Int64($0), isRestored: true) }

@@ -40,6 +40,10 @@ import Verification
         #expect(unscheduled == ["warning backup"])
     }
 
+    @Test func `a backup with writes that the placement lacks is a failure`() {
+        #expect(backups { $0.sources = ["20310501T120000000Z"] } == ["failure remnant"])
+    }
+
     @Test("A backup is late after one and a half intervals, and a failure after three") func lateBackups() {
         #expect(backups(at: 89 * Self.minute) { _ in } == [])
         #expect(backups(at: 91 * Self.minute) { _ in } == ["warning backup"])

@@ -43,6 +43,8 @@ package struct BackupFacts: Sendable {
     /// Whether the placement was restored, and no backup was made since.
     package var isRestoredSinceBackup = false
     package var escrows: [Escrow] = []
+    /// The backups on record that have writes which the placement lacks.
+    package var sources: [String] = []
 
     package init() {}
 }
@@ -76,6 +78,7 @@ extension Diagnosis {
 
     mutating func examine(_ backups: BackupFacts, of name: String, now: Int64) {
         examineAge(of: backups, in: name, now: now)
+        examine(sources: backups.sources, in: name)
         let needed = backups.escrows.filter(\.opensNewest)
         // A backup during a turnover needs two epochs, and gives the shares of both to the custodians of the later one.
         let hasFormerCustodians = needed.max { $0.epoch < $1.epoch }?.hasFormerCustodians ?? false
@@ -91,6 +94,16 @@ extension Diagnosis {
         add(
             .warning, .shares, name, "wipes of old shares are overdue at \(late)",
             advice: "have each of these custodians run 'claviger custodian wipe \(name) --shares LOCATION'",
+            placement: name)
+    }
+
+    /// A source may have the only copy of a key, and it keeps destroyed keys alive.
+    private mutating func examine(sources: [String], in name: String) {
+        guard let first = sources.first else { return }
+        let subject = sources.count == 1 ? "backup \(first) has" : "backup \(first) and \(sources.count - 1) more have"
+        add(
+            .failure, .remnant, name, "\(subject) writes that the placement lacks",
+            advice: "keep the backups and their shares, and run 'claviger recover \(name) --backups LOCATION'",
             placement: name)
     }
 

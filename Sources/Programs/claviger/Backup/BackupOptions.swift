@@ -2,6 +2,7 @@ import Administration
 import ArgumentParser
 import Backup
 import BackupJobs
+import ClientAPI
 import NIOCore
 import ObjectStorage
 import Sovereignty
@@ -27,9 +28,9 @@ struct BackupChoice: ParsableArguments {
 
     /// Returns the backup that the options select, and the backups that are later or may be.
     func choose(
-        in archive: BackupArchive, ofCluster cluster: String? = nil
+        in archive: BackupArchive, for reader: BackupOwner? = nil
     ) async throws -> (manifest: BackupManifest, file: [UInt8], later: [String]) {
-        try await archive.choose(selection, ofCluster: cluster)
+        try await archive.choose(selection, for: reader)
     }
 
     private var selection: BackupSelection {
@@ -92,6 +93,12 @@ struct AuditFiles: ParsableArguments {
 extension FederationOptions {
     /// How long one call of a backup or a restore may take.
     var transferTimeout: TimeAmount { .seconds(Int64(seconds ?? 120)) }
+
+    /// Whose backups count. Nil if no node tells it; the command's own calls then say why.
+    func backupOwner() async -> BackupOwner? {
+        let described = try? await use { try await $0.describeFederation() }
+        return described.flatMap { $0.clusterID.isEmpty ? nil : BackupOwner($0) }
+    }
 }
 
 extension Schedule {

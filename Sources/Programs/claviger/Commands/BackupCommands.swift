@@ -74,7 +74,10 @@ struct BackupCommand: ParsableCommand {
     struct Prune: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             abstract: "Removes backups that are older than the placement's retention, and chunks that no backup uses.",
-            discussion: "The newest intact backup is always kept. To remove shares, use `claviger custodian wipe`.")
+            discussion: """
+                The newest intact backup is always kept, and so is the last backup of each branch that must still be \
+                merged or discarded. To remove shares, use `claviger custodian wipe`.
+                """)
 
         @OptionGroup var federation: FederationOptions
         @OptionGroup var source: BackupSource
@@ -94,7 +97,7 @@ struct BackupCommand: ParsableCommand {
             let outcome = try await job.recording(.prune, of: source.placement.name) {
                 try await federation.use { client in
                     try await source.use { archive in
-                        var pruner = BackupPruner(archive, shares: shares.check, isDryRun: dryRun) {
+                        var pruner = BackupPruner(archive, shares: shares.check, ledger: client, isDryRun: dryRun) {
                             try await client.backupRetention(of: source.placement.name)
                         }
                         return try await pruner.run()

@@ -23,8 +23,11 @@ extension BackupCommand {
             @Nullable var term: UInt64?
             @Nullable var index: UInt64?
             @Nullable var problem: String?
+            /// `other` beside the history of the newest backup, and `copy` for a backup of a copy.
+            @Nullable var branch: String?
 
-            init(_ summary: BackupSummary) {
+            init(_ summary: BackupSummary, isOfOtherBranch: Bool) {
+                branch = summary.owner.copy != nil ? "copy" : isOfOtherBranch ? "other" : nil
                 backup = summary.id
                 time = Timestamp.text(summary.time)
                 keys = summary.keys
@@ -57,9 +60,13 @@ extension BackupCommand {
             ]
             if catalog.clusters.count > 1 { columns.append(Column("cluster") { $0.cluster ?? "-" }) }
             columns.append(Column("problem") { $0.problem ?? "" })
-            try federation.output.list(catalog.damaged.map { Row($0) } + catalog.backups.map { Row($0) }, columns)
+            columns.append(Column("branch") { $0.branch ?? "" })
+            let newest = catalog.clusters.compactMap { catalog.of(cluster: $0).backups.last }
+            let others = Set(newest.flatMap { catalog.branches(beside: $0).backups }.map(\.id))
+            let rows = catalog.backups.map { Row($0, isOfOtherBranch: others.contains($0.id)) }
+            try federation.output.list(catalog.damaged.map { Row($0) } + rows, columns)
             do throws(BackupError) {
-                _ = try catalog.newest(now: BackupArchive.now)
+                _ = try catalog.withoutCopies.newest(now: BackupArchive.now)
             } catch {
                 Console.complain("warning: \(source.from): \(error)")
             }

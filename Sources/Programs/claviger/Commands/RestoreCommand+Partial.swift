@@ -65,7 +65,7 @@ extension RestoreCommand {
         if redo { try PlacementOpening.check(records) }
         let choice = try choice()
         let result = try await choice.source.use { archive in
-            let (manifest, file, _) = try await choice.choose(in: archive, ofCluster: await federation.clusterID())
+            let (manifest, file, _) = try await choice.choose(in: archive, for: await federation.backupOwner())
             return try await federation.use { client in
                 let transfer = RestoreTransfer(client, archive, timeout: federation.transferTimeout)
                 var options = Claviger_V1_StartRestoreRequest()

@@ -35,6 +35,10 @@ struct RestoreCommand: AsyncParsableCommand {
         @Nullable var stage: RestoreStage? = nil
         @Nullable var redo: PlacementOpening.Outcome? = nil
         var seconds = 0.0
+        /// The last backup of each branch that the restored one does not contain.
+        var otherBranches: [String] = []
+        /// Whether the federation is a copy.
+        var copy = false
     }
 
     @OptionGroup var federation: FederationOptions
@@ -86,9 +90,15 @@ struct RestoreCommand: AsyncParsableCommand {
             "Adds only the parts of this tenant's keys that a running placement lacks.", valueName: "name"))
     var tenant: String?
 
+    @Flag(help: "Makes this new federation a copy for a rehearsal, which never disturbs the original.")
+    var asCopy = false
+
     @OptionGroup var consent: Consent
 
     func validate() throws {
+        guard !asCopy || !abandon && key == nil && tenant == nil else {
+            throw ValidationError("--as-copy cannot be combined with --abandon, --key or --tenant")
+        }
         let hasWholeOptions = hold || replace || topologyOut != nil || !skipRevocation.isEmpty
         if abandon {
             let namesBackup = [from, backup, at, key, tenant, released.node].contains { $0 != nil }
@@ -144,16 +154,26 @@ struct RestoreCommand: AsyncParsableCommand {
         if redo { try PlacementOpening.check(records) }
         let choice = try choice()
         var result = try await choice.source.use { archive in
-            let (manifest, file, later) = try await choice.choose(in: archive, ofCluster: await federation.clusterID())
+            let owner = await federation.backupOwner()
+            let (manifest, file, later) = try await choice.choose(in: archive, for: owner)
+            let catalog = try await archive.catalog(latest: BackupArchive.maximumManifests)
             var result = Result(
                 backup: manifest.id, time: Timestamp.text(manifest.time), keys: manifest.keys, laterBackups: later)
+            result.otherBranches = catalog.branches(beside: BackupSummary(manifest)).heads
+            result.copy = asCopy || owner?.copy != nil
+            for id in result.otherBranches {
+                Console.complain(
+                    "warning: backup \(id) is of another branch, and may have keys that \(manifest.id) lacks: after "
+                        + "the restore, \(archive.adviceForSources)")
+            }
             try await federation.use { client in
                 let transfer = RestoreTransfer(client, archive, timeout: federation.transferTimeout)
                 var options = Claviger_V1_StartRestoreRequest()
                 options.redo = redo
                 options.hold = hold
                 options.replace = replace
-                options.generation = try await archive.nextGeneration(after: manifest)
+                options.generation = catalog.nextGeneration(after: manifest)
+                options.asCopy = asCopy
                 options.rehearsal = true
                 options.skipRevocations = skipRevocation
                 let rehearsed = try await transfer.restore(file, shares: shares, node: released.node, as: options)
@@ -171,6 +191,7 @@ struct RestoreCommand: AsyncParsableCommand {
                 result.restored = true
                 if topologyOut == nil { try result.federation?.writeTopology(to: nil, ofBackup: manifest.id) }
                 result.missingApprovals = 0
+                if let owner, !asCopy { await archive.tryToCompare(catalog.made(by: owner), with: client) }
                 if redo { result.redo = try await PlacementOpening(client, placement.name, records).run() }
                 result.stage = result.redo?.stage ?? (hold ? .held : .open)
             }
@@ -202,6 +223,7 @@ struct RestoreCommand: AsyncParsableCommand {
             "\(result.laterBackups.count.counted("later backup is", "later backups are")) skipped",
             "writes after \(result.time ?? "-") (entry \(manifest.index)) are lost, \(effectOfLoss)",
             result.protections?.text, result.federation?.text ?? FederationPart.absence, loss.text,
+            result.copy ? FederationPart.effectOfCopy : nil,
         ]
         return lines.compactMap(\.self).joined(separator: "\n")
     }

@@ -60,14 +60,15 @@ struct RestoreDrill: AsyncParsableCommand {
         from archive: BackupArchive, by client: FailoverClient, started: Double
     ) async throws -> (outcome: RestoreOutcome, shares: String) {
         let began = ContinuousClock.now
-        let cluster = try await client.describeFederation().clusterID
-        let (manifest, file, _) = try await choice.choose(in: archive, ofCluster: cluster)
+        let owner = BackupOwner(try await client.describeFederation())
+        let (manifest, file, _) = try await choice.choose(in: archive, for: owner)
         let versions = try await RestoreTransfer(client, archive, timeout: federation.transferTimeout)
             .restore(file, shares: released.read(), node: released.node, isRehearsal: true)
         let seconds = ((ContinuousClock.now - began) / .milliseconds(1)).rounded() / 1000
         if manifest.time > BackupArchive.now + BackupCatalog.clockTolerance {
             Console.complain("warning: backup \(manifest.id) is dated in the future, so its age (RPO) is not known")
         }
+        await archive.tryToCompare(try await archive.latestCatalog().made(by: owner), with: client)
         let areSharesTried = !released.share.isEmpty
         let counted =
             areSharesTried && shareOptions.shares == nil ? nil : try await shareOptions.check.run(for: manifest)

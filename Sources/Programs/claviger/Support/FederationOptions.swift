@@ -78,11 +78,6 @@ struct FederationOptions: ParsableArguments {
         try await client(attemptTimeout: FederationChange.attemptTimeout).use(body)
     }
 
-    /// Nil if no node tells it; the command's own calls then say why.
-    func clusterID() async -> String? {
-        (try? await use { try await $0.describeFederation().clusterID }).flatMap { $0.isEmpty ? nil : $0 }
-    }
-
     /// Asks every node for its state.
     func survey() async throws -> FederationSurvey { try await use { try await FederationSurvey.take($0) } }
 

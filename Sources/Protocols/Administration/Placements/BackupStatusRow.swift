@@ -14,7 +14,7 @@ package struct BackupStatusRow: Encodable, Sendable {
         let epoch: UInt32
         @Nullable var wipeAfter: String?
         let heldBy: [String]
-        /// Whether the shares stay whatever their date, because the newest backup needs them.
+        /// Whether the shares stay whatever their date, because the newest backup or a source needs them.
         let needed: Bool
         let reports: [Report]
 

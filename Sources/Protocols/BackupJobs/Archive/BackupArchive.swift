@@ -9,7 +9,7 @@ import ProgramSupport
 /// The backups of one placement at one location.
 package struct BackupArchive: Sendable {
     /// The most manifests that one command reads.
-    static let maximumManifests = 200_000
+    package static let maximumManifests = 200_000
     /// How many objects are read at a time.
     private static let readers = 16
     private static let manifestLimit = BackupManifest.sizeLimit + 65
@@ -68,7 +68,7 @@ package struct BackupArchive: Sendable {
                 "\(location) has more than \(Self.maximumManifests) backups of placement \(placement): select one with "
                     + "--backup, or move old manifests away")
         }
-        var backups: [BackupSummary] = []
+        var backups = SummaryList()
         var damaged: [BackupCatalog.Damage] = []
         try await Self.forEach(Array(listed)) {
             try await read($0.id, size: $0.size)
@@ -79,28 +79,29 @@ package struct BackupArchive: Sendable {
             case .gone: break
             }
         }
-        return BackupCatalog(backups, damaged: damaged)
+        return BackupCatalog(backups.all, damaged: damaged)
     }
+
+    /// Enough manifests to show whose location this is, and how far its history has come.
+    package func latestCatalog() async throws -> BackupCatalog { try await catalog(latest: 256) }
 
     /// The backup that is furthest in history; nil if there is none. Throws where that cannot be told.
     ///
     /// - Parameter cluster: the id of the federation whose backups count. Without it, backups of two are an error.
     func newest(ofCluster cluster: String? = nil) async throws -> (manifest: BackupManifest, file: [UInt8])? {
-        guard let newest = try newest(in: await catalog(), ofCluster: cluster, upTo: nil) else { return nil }
+        let reader = cluster.map { BackupOwner(cluster: $0) }
+        guard let newest = try newest(in: await catalog(), for: reader, upTo: nil) else { return nil }
         return try await manifest(newest.id)
     }
 
-    /// The generation of a restore from a backup: one above the highest at the location, so that the next backup is the
-    /// newest one there.
+    /// The generation of a restore from a backup at this location.
     package func nextGeneration(after chosen: BackupManifest) async throws -> UInt64 {
-        let own = try await catalog(latest: Self.maximumManifests).of(cluster: chosen.cluster)
-        let highest = max(chosen.generation ?? 0, own.highestGeneration)
-        return highest == .max ? highest : highest + 1
+        try await catalog(latest: Self.maximumManifests).nextGeneration(after: chosen)
     }
 
     /// Says on standard error what it passes over.
-    func newest(in all: BackupCatalog, ofCluster cluster: String?, upTo bound: Int64?) throws -> BackupSummary? {
-        let own = cluster.map(all.of(cluster:)) ?? all
+    func newest(in all: BackupCatalog, for reader: BackupOwner?, upTo bound: Int64?) throws -> BackupSummary? {
+        let own = reader.map(all.readable(by:)) ?? all.withoutCopies
         if own.backups.count < all.backups.count {
             let foreign = (all.backups.count - own.backups.count).counted("backup belongs", "backups belong")
             Console.complain("warning: \(location): \(foreign) to another federation, and will be skipped")

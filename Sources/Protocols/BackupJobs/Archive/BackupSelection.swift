@@ -12,14 +12,14 @@ package enum BackupSelection: Hashable, Sendable {
 extension BackupArchive {
     /// Reads the manifest of the selected backup.
     ///
-    /// - Parameter cluster: the id of the federation whose backups count. Without it, backups of two are an error.
+    /// - Parameter reader: the federation whose backups count. Without it, backups of two are an error.
     /// - Returns: also the backups that are later, or may be.
     package func choose(
-        _ selection: BackupSelection, ofCluster cluster: String? = nil
+        _ selection: BackupSelection, for reader: BackupOwner? = nil
     ) async throws -> (manifest: BackupManifest, file: [UInt8], later: [String]) {
         switch selection {
-        case .newest: try await chooseNewest(upTo: nil, ofCluster: cluster)
-        case .newestUpTo(let time): try await chooseNewest(upTo: max(0, time), ofCluster: cluster)
+        case .newest: try await chooseNewest(upTo: nil, for: reader)
+        case .newestUpTo(let time): try await chooseNewest(upTo: max(0, time), for: reader)
         case .named(let name): try await choose(id: name.uppercased())
         }
     }
@@ -32,10 +32,10 @@ extension BackupArchive {
     }
 
     private func chooseNewest(
-        upTo bound: Int64?, ofCluster cluster: String?
+        upTo bound: Int64?, for reader: BackupOwner?
     ) async throws -> (manifest: BackupManifest, file: [UInt8], later: [String]) {
         let all = try await catalog()
-        guard let chosen = try newest(in: all, ofCluster: cluster, upTo: bound) else {
+        guard let chosen = try newest(in: all, for: reader, upTo: bound) else {
             let wanted = bound == nil ? "backup" : "such backup"
             throw location.lacks("\(wanted) of placement \(placement)")
         }

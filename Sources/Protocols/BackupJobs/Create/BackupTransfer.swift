@@ -34,9 +34,6 @@ package struct BackupTransfer {
         }
     }
 
-    /// How many manifests show whose location this is, and how far its history has come.
-    private static let sampledManifests = 256
-
     let client: FailoverClient
     let archive: BackupArchive
     let timeout: TimeAmount
@@ -79,7 +76,8 @@ package struct BackupTransfer {
     /// Writes the chunks that the archive lacks, then the shares, and last the manifest. A turnover or the loss of the
     /// node ends an attempt, and the next one goes on from the chunks that are there.
     func create(shares: BackupArchive, interval: Int64) async throws -> Written {
-        let present = try await ownBackups()
+        let own = try await ownBackups()
+        let present = await archive.tryToCompare(own, with: client).undecided(in: own)
         for _ in 0..<5 {
             do {
                 return try await attempt(after: present, shares: shares, interval: interval)
@@ -140,12 +138,14 @@ package struct BackupTransfer {
 
     /// The latest of this federation's backups at the location. Throws if it has only another federation's.
     private func ownBackups() async throws -> BackupCatalog {
-        let cluster = try await client.describeFederation().clusterID
-        var found = try await archive.catalog(latest: Self.sampledManifests)
-        guard let other = found.clusters.first(where: { $0 != cluster }) else { return found }
-        if !found.clusters.contains(cluster) {
+        let owner = BackupOwner(try await client.describeFederation())
+        let cluster = owner.cluster
+        var found = try await archive.latestCatalog()
+        let foreign = found.backups.filter { $0.owner.copy == nil }.map(\.cluster).filter { $0 != cluster }
+        if !found.backups.isEmpty, found.made(by: owner).backups.isEmpty {
             found = try await archive.catalog(latest: BackupArchive.maximumManifests)
         }
+        guard let other = foreign.min() else { return found.made(by: owner) }
         let problem =
             "\(archive.location) has backups of placement \(archive.placement) of another federation, whose ID is "
             + "\(other)"
@@ -154,7 +154,7 @@ package struct BackupTransfer {
         }
         // They are mixed already, and refusing would only end backups that have worked until now.
         Console.complain("warning: \(problem): use a separate \(setting) for each federation")
-        return found.of(cluster: cluster)
+        return found.made(by: owner)
     }
 
     private func check(_ backup: BackupSummary, follows present: BackupCatalog) throws {
@@ -164,13 +164,21 @@ package struct BackupTransfer {
             throw LastingFailure(
                 "\(archive.location) has backup \(newest.id) with \(newest.keys.counted("key")), and placement "
                     + "\(archive.placement) does not descend from that backup: the placement was created again. "
-                    + "Restore that backup with `claviger restore`, or use another \(setting)")
+                    + advice(for: newest, beside: backup, or: "Restore that backup with `claviger restore`"))
         case .isBehind(let ahead):
             throw LastingFailure(
                 "\(archive.location) has backup \(ahead.id) at \(ahead.place), and placement \(archive.placement) is "
                     + "only at \(backup.place): the placement was created again, or was restored or recovered without "
-                    + "that backup. Restore that backup, or use another \(setting)")
+                    + "that backup. " + advice(for: ahead, beside: backup, or: "Restore that backup"))
         }
+    }
+
+    /// Only a placement that marks its backups can merge or discard another one.
+    private func advice(for other: BackupSummary, beside backup: BackupSummary, or unmarked: String) -> String {
+        guard backup.trail != nil else { return "\(unmarked), or use another \(setting)" }
+        let command = "claviger recover \(archive.placement) --backups \(archive.location)"
+        let naming = other.trail == nil ? " and one of --from, --merge and --discard \(other.id)" : ""
+        return "Restore, merge or discard that backup with `\(command)`\(naming), or use another \(setting)"
     }
 
     private func unlisted(_ chunks: [String]) async throws -> [String] {

@@ -14,6 +14,8 @@ package struct CustodianShares {
     /// Without the shares of other federations.
     package let files: [ShareFile]
     package let schedule: ShareSchedule
+    /// Whether the federation is a copy. The shares that it does not list are then the original's.
+    package var isOfCopy = false
 
     package var finding: ShareFinding { ShareFinding(for: custodian, schedule: schedule, files: files) }
 
@@ -34,7 +36,8 @@ package struct CustodianShares {
     {
         // The placement is asked first: the shares of each backup that it calls whole are then at the location.
         let settings = try await client.backupSettings(of: location.placement)
-        let cluster = try await client.describeFederation().knownClusterID()
+        let federation = try await client.describeFederation()
+        let cluster = try federation.knownClusterID()
         var owners: [String: String] = [:]
         for member in settings.custodians { owners[BackupCipher.name(of: Array(member.publicKey))] = member.principal }
         let current = owners.first { $0.value == custodian }?.key
@@ -65,6 +68,7 @@ package struct CustodianShares {
         self.init(
             of: custodian, currentFingerprint: current, fingerprints: own.sorted(), files: files,
             schedule: ShareSchedule(settings, files: files))
+        isOfCopy = federation.copyMark != 0
     }
 }
 

@@ -108,8 +108,10 @@ extension ShareSchedule {
             var entry = Entry(
                 epoch: escrow.epoch, checkValue: Hexadecimal.encode(escrow.checkValue), lastBackup: escrow.lastBackup,
                 wipeAfter: escrow.wipeAfter, heldBy: escrow.heldBy)
+            entry.opensSource = escrow.opensSource
             if settings.isOrderedByHistory {
-                entry.standing = escrow.opensNewest ? .newest : escrow.isNeeded ? .unfinished : .superseded
+                let isUnfinished = escrow.isNeeded && !escrow.opensSource
+                entry.standing = escrow.opensNewest ? .newest : isUnfinished ? .unfinished : .superseded
             }
             return entry
         }

@@ -49,7 +49,7 @@ package struct WipePlan {
         self.entries = entries
         self.finding = finding
         unlisted = others.filter { $0.share != nil }
-        pastUnlisted = isBlocked ? [] : past
+        pastUnlisted = isBlocked || shares.isOfCopy ? [] : past
         strays = others.filter { $0.share == nil }
     }
 

@@ -24,6 +24,8 @@ package struct BackupPruner {
         package var locked = 0
         /// Chunks that were left because a backup has begun and not finished.
         package var chunksDeferred = 0
+        /// Backups past their retention that stay until they are merged or discarded.
+        package var spared: [String] = []
 
         package var text: String {
             let lines = [
@@ -31,6 +33,7 @@ package struct BackupPruner {
                     + "and \(chunksRemoved.counted("chunk")) of \(bytesRemoved) bytes; "
                     + "\(kept.counted("backup remains", "backups remain")), and \(newest) is intact",
                 shares,
+                spared.isEmpty ? nil : "kept until merged or discarded: \(spared.joined(separator: ", "))",
                 locked == 0
                     ? nil
                     : "\(locked.counted("file is", "files are")) still locked by the bucket, and left to a later prune",
@@ -47,6 +50,7 @@ package struct BackupPruner {
     private let askNodes: () async throws -> Claviger_V1_BackupRetention
     private let archive: BackupArchive
     private let shareCheck: ShareCheck
+    private let ledger: any SourceLedger
     private let isDryRun: Bool
     /// The sizes of the chunks that no manifest read so far names.
     private var unnamed: [String: Int] = [:]
@@ -54,10 +58,11 @@ package struct BackupPruner {
     private var settled = Set<String>()
 
     package init(
-        _ archive: BackupArchive, shares: ShareCheck, isDryRun: Bool,
+        _ archive: BackupArchive, shares: ShareCheck, ledger: any SourceLedger, isDryRun: Bool,
         askNodes: @escaping () async throws -> Claviger_V1_BackupRetention
     ) {
         shareCheck = shares
+        self.ledger = ledger
         self.askNodes = askNodes
         self.archive = archive
         self.isDryRun = isDryRun
@@ -70,7 +75,8 @@ package struct BackupPruner {
         // The nodes are asked after the manifests were read, so they know the epoch keys of all of them.
         let terms = try await retention()
         let halfRemoved = try await halfRemoved(in: all, notices: notices)
-        let own = terms.ownBackups(in: all)
+        let branches = try await archive.compare(all.made(by: terms.owner), with: ledger, notes: !isDryRun)
+        let own = terms.ownBackups(in: all, branches)
         let isShared = own.backups.count < all.backups.count
         if isShared {
             let foreign = (all.backups.count - own.backups.count).counted("backup belongs", "backups belong")
@@ -78,13 +84,16 @@ package struct BackupPruner {
                 "warning: \(archive.location): \(foreign) to another "
                     + "federation. Its backups are kept, and so are chunks whose owner is unknown")
         }
-        let anchor = try await newestWhole(in: own, knownTo: terms)
+        let anchor = try await newestWhole(in: own, knownTo: terms, branches)
         // An older backup may be the last one that opens.
         let shares = try await shareCheck.run(for: archive.manifest(anchor.id).manifest)
-        let expired = terms.expired(in: own, keeping: anchor, localNow: BackupArchive.now)
+        let old = terms.expired(in: own, keeping: anchor, localNow: BackupArchive.now)
+        let spared = branches.spared
+        let expired = old.filter { !spared.contains($0.id) }
         var outcome = Outcome(
             dryRun: isDryRun, retention: PeriodArgument(terms.retentionMs).description, newest: anchor.id)
         outcome.shares = shares.text
+        outcome.spared = old.map(\.id).filter(spared.contains)
 
         // Nothing is removed before every manifest that stays has been read once more.
         unnamed = try await archive.chunkSizes()
@@ -128,10 +137,10 @@ package struct BackupPruner {
     /// Only a backup that the running placement has made counts. A federation that waits for its restore has made
     /// none, and its default retention must not cost it the backups that it needs.
     private func newestWhole(
-        in catalog: BackupCatalog, knownTo terms: Claviger_V1_BackupRetention
+        in catalog: BackupCatalog, knownTo terms: Claviger_V1_BackupRetention, _ branches: BackupBranches
     ) async throws -> BackupSummary {
         var lacking = Set<String>()
-        for backup in catalog.backups.reversed() where terms.knows(backup) {
+        for backup in catalog.backups.reversed() where terms.knows(backup, branches) {
             let chunks = try await archive.manifest(backup.id).manifest.chunks
             if lacking.isDisjoint(with: chunks) { lacking.formUnion(try await archive.lacking(chunks)) }
             if lacking.isDisjoint(with: chunks) { return backup }

@@ -26,6 +26,11 @@ package struct FederationPart: Encodable, Sendable {
         + "created again, revoke the certificates and put the policies again, and use --hold to keep clients away "
         + "until then. The backup also cannot fence the former disks: never start a node with one of them"
 
+    /// What is said before a restore into a copy.
+    package static let effectOfCopy =
+        "this federation is a copy for good: it fences no disk of the original and wipes none of its shares, and no "
+        + "other federation chooses, merges or prunes its backups"
+
     init(_ message: Claviger_V1_RestoredFederation) {
         self.message = message
         revocations = message.revocations

@@ -1,5 +1,5 @@
 package import KeyModel
-import KeyReplication
+package import KeyReplication
 
 /// Who can open the backups of a placement, and which shares are out.
 package struct BackupStatus: Sendable {
@@ -12,8 +12,9 @@ package struct BackupStatus: Sendable {
     private let newestEpoch: EpochNumber?
     /// The check values of the epoch keys that open backups which must still be merged or discarded.
     private let sourceKeys: Set<[UInt8]>
+    private let isCopy: Bool
 
-    init(_ view: KeyView, in directory: DirectoryState) {
+    package init(_ view: KeyView, in directory: DirectoryState) {
         self.init(
             view.backupSettings, escrows: view.escrows, featureLevel: view.featureLevel,
             sources: view.history.openSources, isCopy: directory.cluster?.succession.isCopy == true)
@@ -28,6 +29,7 @@ package struct BackupStatus: Sendable {
         isCopy: Bool = false
     ) {
         self.settings = settings
+        self.isCopy = isCopy
         sourceKeys = Set(sources.flatMap(\.epochKeys).map(\.checkValue))
         self.escrows = escrows.filter { !(isCopy && $0.isRestored) && $0.shares.contains { $0.confirmedAt == nil } }
             .sorted { ($0.lastBackupAt, $0.epoch) < ($1.lastBackupAt, $1.epoch) }
@@ -41,6 +43,9 @@ package struct BackupStatus: Sendable {
 
     /// Whether the shares open a backup that must still be merged or discarded.
     package func opensSource(_ escrow: EpochEscrow) -> Bool { sourceKeys.contains(escrow.checkValue) }
+
+    /// Whether the custodians owe this federation a wipe once the date has come and a later backup exists.
+    package func expectsWipe(of escrow: EpochEscrow) -> Bool { !opensSource(escrow) && !(isCopy && escrow.isRestored) }
 
     /// Whether the shares are never due: they open a source, the newest whole backup, or a later one that has not
     /// finished. Without `newest` the dates decide.

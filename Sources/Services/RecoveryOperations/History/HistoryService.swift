@@ -106,6 +106,8 @@ package struct HistoryService: Sendable {
             let decision = core.access.decide(call.context.request(action, on: target), by: runtime.view.policies)
             guard decision.isAllowed, !decision.isPartial else { continue }
             call.allow(at: runtime, by: decision.statements)
+            // Every run of a backup job asks, and must not look like a recovery in the audit log.
+            if action == .createBackup { call.record.action = action.rawValue }
             return action != .createBackup
         }
         try core.authorize(target, call: &call)

@@ -92,6 +92,8 @@ enum RestoreDecoders {
             .claimGroup(founding), .claimGroup(recovery), .claimGroup(reinstating),
             .restoreFederation(revocations: [revocation], lostStores: [ConsensusSamples.hash]),
             .restorePolicy(try KeySamples().policy, backup: "x", isLast: true),
+            .succession(.noteRestore(rule.name, beside: [rule.name], asCopy: true)),
+            .succession(.forgoRestore(rule.name)),
         ]
     }
 
