@@ -295,7 +295,7 @@ let package = Package(
                 "AuditOperations", "ComplianceOperations", "DrillOperations", "EpochOperations", "FederationOperations",
                 "RecoveryOperations", "ServiceCore", "Serving", "MetricsPort", "LoginOperations", "MountOperations",
                 "SecretOperations", "TransitOperations", nio, protobuf, deque,
-                "Transport", "LeaseOperations", "PolicyText", "KeyReplication",
+                "Transport", "LeaseOperations", "PolicyText", "KeyReplication", "Backup", "RemnantOperations",
             ]),
         .target(
             name: "HTTPFormats", dependencies: ["HTTPServer", "StrictJSON", "TimeFormats", "Transport", nio, nioHTTP1]),
@@ -501,7 +501,7 @@ let package = Package(
                 "ProgramSupport", "Wire", "KeyCrypto", "Audit", "Topology", "Identity", "Storage", "Peering",
                 "Cluster", "KeyReplication", "KeyOperations", "NodeEndpoints", "Enrollment", "Sealing", "SealControl",
                 "Compliance", "Verification", "AccessOperations", "AuditOperations", "ComplianceOperations",
-                "Backup", "DrillOperations", "RemnantOperations",
+                "Backup", "ClientAPI", "DrillOperations", "RemnantOperations",
                 "EpochOperations", "FederationOperations", "RecoveryOperations", "ServiceCore", "Serving", "Transport",
                 "AWSKMS", "HTTPEndpoints", "HTTPServer", "LoginOperations", "MountOperations", "SecretOperations",
                 "TransitOperations", "VaultAPI", nio, nioPosix, protobuf, logging, lifecycle, signals, arguments,

@@ -15,6 +15,8 @@ package enum ClusterError: Error, Hashable, Sendable, CustomStringConvertible {
     case halted(String)
     /// The replica may have lost acknowledged state and takes no part.
     case quarantined(String)
+    /// The replica has applied entries that its leader lacks, and takes no part.
+    case diverged(String)
     /// The replica may be of an abandoned history and takes no part.
     case fenced(String)
     case refused(String)
@@ -31,7 +33,7 @@ package enum ClusterError: Error, Hashable, Sendable, CustomStringConvertible {
         case .overloaded: "too many writes are waiting"
         case .noSpace: "the disk under the store is nearly full"
         case .tooLarge(let bytes, let limit): "\(bytes) bytes exceed an entry's limit of \(limit)"
-        case .halted(let reason): "the group stopped on this node: \(reason)"
+        case .halted(let reason), .diverged(let reason): "the group stopped on this node: \(reason)"
         case .quarantined(let reason): "this replica is quarantined: \(reason)"
         case .fenced(let reason): reason
         case .refused(let reason): reason

@@ -57,6 +57,8 @@ package protocol ReplicatedStateMachine: AnyObject {
     func makeLoader() -> (any TableLoader)?
     /// As `didLoad`, in a time that does not grow with the table, because a loader of this machine has read it.
     func didLoad(_ table: any TableReader, at position: LogPosition, readBy loader: any TableLoader)
+    /// Whether the present rows have writes that the history of a snapshot's table never had. It reads only a few rows.
+    func wouldLoseWrites(to table: any TableReader) -> Bool
     /// The last entry that the log may drop; nil for any that is applied.
     var compactionLimit: LogIndex? { get }
 }
@@ -64,6 +66,7 @@ package protocol ReplicatedStateMachine: AnyObject {
 extension ReplicatedStateMachine {
     package var compactionLimit: LogIndex? { nil }
     package func takeRelease() -> BackgroundWork? { nil }
+    package func wouldLoseWrites(to table: any TableReader) -> Bool { false }
     package func makeLoader() -> (any TableLoader)? { nil }
     package func didLoad(_ table: any TableReader, at position: LogPosition, readBy loader: any TableLoader) {
         didLoad(table, at: position)

@@ -1,4 +1,5 @@
 import AccessOperations
+import ClientAPI
 import EpochOperations
 import FederationOperations
 import KeyOperations
@@ -81,12 +82,13 @@ extension Node {
 
     static func federationHandler(
         _ settings: NodeSettings, federation: FederationService, runner: CallRunner, certificateEnd: CertificateEnd,
-        reporter: HealthReporter
+        reporter: HealthReporter, remnants: RemnantKeeper
     ) -> any NativeHandler {
         FederationHandler(
             federation: federation, version: version, startedAt: wallClock(), isDraining: { runner.isDraining },
             certificateEnds: { certificateEnd.milliseconds }, host: { hostState(settings, federation.core.cluster) },
-            health: { reporter.report(for: $0, under: $1, groups: $2) })
+            health: { reporter.report(for: $0, under: $1, groups: $2) },
+            remnants: { await Claviger_V1_RemnantStatus.all(of: remnants) })
     }
 
     /// The handlers behind the runner, with Encrypt and Decrypt, and the health check.

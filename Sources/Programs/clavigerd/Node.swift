@@ -103,7 +103,8 @@ final class Node: Sendable {
         handlers += Self.callerHandlers(settings, core: core, admission: admission)
         handlers.append(
             Self.federationHandler(
-                settings, federation: federation, runner: runner, certificateEnd: certificateEnd, reporter: reporter))
+                settings, federation: federation, runner: runner, certificateEnd: certificateEnd, reporter: reporter,
+                remnants: controllers.remnants))
         partners = PartnerAdmission(trustDomain: expected.trustDomain, core: core)
         server = Self.server(
             of: Self.services(handlers, crypto: keys.crypto, core: core, runner: runner, reporter: reporter), settings,

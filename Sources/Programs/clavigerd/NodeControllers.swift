@@ -52,7 +52,7 @@ struct NodeControllers: Sendable {
         leases = LeaseSweeper(
             core: core, trustDomain: settings.topology.trustDomain,
             observe: Self.reporter("lease sweeper", to: logger, core.failures))
-        remnants = RemnantKeeper(core: core, store: resources.remnants) { problem in
+        remnants = RemnantKeeper(core: core, store: resources.remnants, keys: resources.nodeKeys) { problem in
             core.failures.report(problem, during: "remnant keeper")
         }
         placements = PlacementController(core: core, remnants: remnants) { placement in

@@ -1,5 +1,6 @@
 import Backup
 import KeyModel
+import KeyReplication
 import RemnantOperations
 import Verification
 
@@ -13,22 +14,23 @@ extension RemnantFacts {
 
     /// A folder that cannot be listed may hide remnants, so it counts as one that cannot be read.
     private static func onDisk(of keeper: RemnantKeeper) -> [RemnantFacts] {
-        guard let standings = try? keeper.standings() else {
+        guard let reports = try? keeper.reports() else {
             return [RemnantFacts(of: "", in: RemnantStore.folderName, standing: .unreadable)]
         }
-        return standings.map { name, standing in
-            RemnantFacts(of: name.placement, in: "\(RemnantStore.folderName)/\(name)", standing: Standing(standing))
+        return reports.map { report in
+            RemnantFacts(
+                of: report.name.placement, in: "\(RemnantStore.folderName)/\(report.name)", standing: Standing(report))
         }
     }
 }
 
 extension RemnantFacts.Standing {
-    fileprivate init(_ standing: RemnantStanding) {
+    fileprivate init(_ report: RemnantReport) {
         self =
-            switch standing {
+            switch report.standing {
             case .notCompared: .notCompared
-            case .source(let keys, let secrets): .source(keyVersions: keys, secretVersions: secrets)
-            case .awaitsFullStrength: .awaitsFullStrength
+            case .compared(.settled): .awaitsFullStrength
+            case .compared: .source(keyVersions: report.keyVersions, secretVersions: report.secretVersions)
             case .unreadable: .unreadable
             }
     }

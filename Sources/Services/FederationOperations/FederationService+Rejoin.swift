@@ -1,20 +1,41 @@
 import Audit
 import Cluster
 package import KeyModel
-import KeyReplication
+package import KeyReplication
 import Raft
 package import ServiceCore
 
 extension FederationService {
+    /// Nil while this node is in service.
+    package var fencedDisk: FencedDisk? {
+        guard fence != nil else { return nil }
+        let (store, firstLineage) = core.cluster.ownDisk
+        return FencedDisk(incarnation: incarnation, store: store, firstLineage: firstLineage)
+    }
+
+    /// Fences this node, so that it can rejoin with its stores. It needs no quorum, because the directory's replica
+    /// may be the one that has diverged.
+    package func fence(_ node: String, in context: RequestContext) async throws(KMSError) {
+        try await core.serve(.manageNodes, in: context) { call in
+            try core.authorizeInFederation(call: &call)
+            try self.requireSelf(node)
+            guard core.cluster.publishedStatuses.contains(where: \.hasDiverged) else {
+                throw KMSError(.invalidRequest, "no replica of node \(node) has diverged, so it needs no fence")
+            }
+            call.record.effect = .federation(.fencedByOrder(node: node))
+        }
+        core.cluster.enterFence(because: "fenced: \(node) has a replica that contradicts its group")
+    }
+
     /// Readmits a node: fences the old incarnation and puts the next one into every group of the old. It comes with
-    /// an empty disk or, with `keepingStores`, with the disk on which it was fenced.
+    /// an empty disk or, with `keepingStores`, with the disk on which it was fenced. `disk` is the node's own word on that.
     package func rejoin(
-        _ name: String, keepingStores: Bool = false, in context: RequestContext
+        _ name: String, keepingStores: Bool = false, on disk: FencedDisk? = nil, in context: RequestContext
     ) async throws(KMSError) -> String {
         try await core.serve(.manageNodes, in: context) { call in
             try await core.admitToFederation(call: &call)
             _ = try? await self.core.cluster.barrier(GroupID.directory, timeout: .seconds(2))
-            let node = try await self.renew(self.known(name), keepingStores: keepingStores, in: context)
+            let node = try await self.renew(self.known(name), keepingStores: keepingStores, on: disk, in: context)
             call.record.effect = .federation(
                 .nodeReadmitted(name, incarnation: node.incarnation, keepsStores: keepingStores))
             return call.record.effectText
@@ -23,11 +44,14 @@ extension FederationService {
 
     /// Fences the present incarnation of a node, and puts the next one into its groups, as `RejoinStep` decides.
     package func renew(
-        _ present: DirectoryNode, keepingStores: Bool = false, in context: RequestContext
+        _ present: DirectoryNode, keepingStores: Bool = false, on disk: FencedDisk? = nil, in context: RequestContext
     ) async throws(KMSError) -> DirectoryNode {
+        var disks = KnownDisks(of: present, in: core.cluster.peerDisks)
+        try disk?.check(of: present, in: directory.cluster, among: disks)
+        disks.fenced = disk
         let steps = try RejoinStep.all(
-            for: present, keepingStores: keepingStores, disks: KnownDisks(of: present, in: core.cluster.peerDisks),
-            seenBy: core.node, isConnected: isReachable(present))
+            for: present, keepingStores: keepingStores, disks: disks, seenBy: core.node,
+            isConnected: isReachable(present))
         var node = present
         for step in steps {
             node = try step.entry(after: node) { () throws(KMSError) in try core.randomBytes(16) }

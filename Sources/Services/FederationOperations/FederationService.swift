@@ -58,7 +58,7 @@ package final class FederationService: Sendable {
             }
             let freshness = core.cluster.freshness(of: status.group)
             // A fenced replica's last word on its leader may be of an abandoned history.
-            let hasLeader = status.leader != .none && !status.isFenced
+            let hasLeader = status.leader != .none && !status.isFenced && !status.hasDiverged
             return GroupCondition(
                 id: status.group.rawValue, placement: placement,
                 leader: hasLeader ? Self.name(of: status.leader.rawValue, in: state) : "",
@@ -67,7 +67,8 @@ package final class FederationService: Sendable {
                 freshnessMilliseconds: freshness.map { UInt64(max(0, $0 / .milliseconds(1))) }, stopped: status.stopped,
                 featureLevel: self.featureLevel(of: status.group.rawValue, in: state), isFenced: status.isFenced,
                 lastTerm: status.lastTerm.rawValue, lastIndex: status.lastIndex.rawValue,
-                forgottenPlacement: self.forgottenPlacement(of: status.group, in: state))
+                forgottenPlacement: self.forgottenPlacement(of: status.group, in: state),
+                hasDiverged: status.hasDiverged)
         }
     }
 
@@ -206,7 +207,7 @@ package final class FederationService: Sendable {
         }
     }
 
-    private func requireSelf(_ node: String) throws(KMSError) {
+    func requireSelf(_ node: String) throws(KMSError) {
         guard node == core.node else {
             throw KMSError(.invalidRequest, "send this call to node \(node) itself; this is node \(core.node)")
         }
@@ -266,4 +267,5 @@ package struct GroupCondition: Hashable, Sendable {
     package var lastIndex: UInt64 = 0
     /// The name that the replica has for its placement, if the directory does not know the group.
     package var forgottenPlacement = ""
+    package var hasDiverged = false
 }

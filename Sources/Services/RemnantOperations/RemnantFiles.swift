@@ -11,7 +11,9 @@ import ServiceCore
 struct RemnantFiles: Sendable {
     /// What is needed to ask for a verdict.
     struct Contents: Sendable {
-        let manifest: RemnantManifest
+        /// Nil if the remnant cannot be read.
+        let manifest: RemnantManifest?
+        let source: MergeSource
         let versions: [HeldVersion]
     }
 
@@ -19,7 +21,10 @@ struct RemnantFiles: Sendable {
     let core: NodeCore
 
     /// Returns the remnant that has the rows, once it was read back. Nil if the replica never belonged to a placement.
-    func write(_ state: ReplicaState, of placement: PlacementName, group: GroupID) throws -> RemnantName? {
+    /// `epochs` has the replica's epoch keys.
+    func write(_ state: ReplicaState, of placement: PlacementName, group: GroupID, epochs: EpochStore) throws
+        -> (name: RemnantName, isNew: Bool)?
+    {
         let rows = try FinalRows(
             of: state, replayingOn: KeyReplica(view: KeyView(resourceCatalog: core.resourceCatalog)))
         guard let record = rows.image.placement else { return nil }
@@ -29,50 +34,73 @@ struct RemnantFiles: Sendable {
         manifest.generation = record.generation
         manifest.term = rows.image.position.term.rawValue
         manifest.index = rows.image.position.index.rawValue
+        manifest.trail = rows.trailAsSource
         var hash = SHA256()
         try Self.eachPlaintext(of: rows.runs) { hash.update(data: $0) }
         manifest.contents = Hexadecimal.encode(hash.finalize())
-        let expected = Set(HeldVersion.all(in: rows.image, digest: MaterialDigests(of: placement, at: core).digest))
+        let keys = Self.keys(of: placement, in: epochs)
+        let digests = MaterialDigests(of: placement, at: core) { keys[$0.rawValue] }
+        let expected = Set(HeldVersion.all(in: rows.image, digest: digests.digest))
+        if let earlier = try find(manifest, with: expected) { return (earlier, false) }
+        let name = try store.write(manifest, epochKeys: keys) { take in try Self.eachPlaintext(of: rows.runs, take) }
+        try readBack(name, expecting: expected)
+        return (name, true)
+    }
 
-        // An earlier attempt may have stopped after the remnant, or after the epoch keys were wiped too.
-        for name in try store.list() where name.placement == placement.rawValue {
-            guard (try? store.open(name))?.manifest.contents == manifest.contents, let earlier = try? read(name) else {
-                continue
-            }
-            if expected.filter(\.isOpened).isSubset(of: earlier.versions) { return name }
+    /// As `write`, for a remnant of another disk.
+    func copy(_ original: RemnantName, from other: RemnantStore) throws -> (name: RemnantName, isNew: Bool) {
+        let expected = Set(try RemnantFiles(store: other, core: core).read(original).versions)
+        if let earlier = try find(other.open(original).manifest, with: expected) { return (earlier, false) }
+        let name = try store.copy(original, from: other)
+        try readBack(name, expecting: expected)
+        return (name, true)
+    }
+
+    /// An earlier attempt may have stopped after the remnant, or after the epoch keys were wiped too.
+    private func find(_ manifest: RemnantManifest, with versions: Set<HeldVersion>) throws -> RemnantName? {
+        try store.list().first { name in
+            guard name.placement == manifest.placement, (try? store.open(name))?.manifest.contents == manifest.contents,
+                let earlier = try? read(name)
+            else { return false }
+            return versions.filter(\.isOpened).isSubset(of: earlier.versions)
         }
-        let name = try store.write(manifest, epochKeys: epochKeys(of: placement)) { take in
-            try Self.eachPlaintext(of: rows.runs, take)
-        }
+    }
+
+    private func readBack(_ name: RemnantName, expecting versions: Set<HeldVersion>) throws {
         do {
-            guard Set(try read(name).versions) == expected else {
+            guard Set(try read(name).versions) == versions else {
                 throw BackupError("it does not have the versions of the replica")
             }
         } catch {
             try? store.erase(name)
             throw error
         }
-        return name
     }
 
     /// Reads every chunk, and opens every version of a key.
     func read(_ name: RemnantName) throws -> Contents {
         let remnant = try store.open(name)
-        let digests = MaterialDigests(of: try PlacementName(name.placement), at: core) {
-            remnant.epochKeys[$0.rawValue]
+        let digests = MaterialDigests(of: try PlacementName(name.placement), at: core) { [keys = remnant.epochKeys] in
+            keys[$0.rawValue]
         }
         var collector = HeldVersionCollector()
         for chunk in remnant.manifest.chunks {
-            for (item, _) in try BackupChunks.decode(remnant.plaintext(ofChunk: chunk)) {
-                collector.take(item, digest: digests.digest)
-            }
+            let plaintext = try remnant.plaintext(of: store.chunk(chunk, of: name), named: chunk)
+            for (item, _) in try BackupChunks.decode(plaintext) { collector.take(item, digest: digests.digest) }
         }
-        return Contents(manifest: remnant.manifest, versions: collector.versions)
+        let source = remnant.source(named: SourceName(remnant: name.id, at: core.node))
+        return Contents(manifest: remnant.manifest, source: source, versions: collector.versions)
+    }
+
+    /// What a placement records of a remnant that cannot be read, so that receipts wait and an operator can discard it.
+    func describeUnreadable(_ name: RemnantName) -> Contents {
+        let digest = Array(SHA256.hash(data: (try? store.manifestFile(of: name)) ?? []))
+        let source = MergeSource(SourceName(remnant: name.id, at: core.node), digest: digest, end: nil)
+        return Contents(manifest: nil, source: source, versions: [])
     }
 
     /// All of them, because the log's tail may use one that the applied rows do not know.
-    private func epochKeys(of placement: PlacementName) -> [UInt32: KeyCrypto.SharedSecret] {
-        let epochs = core.materials.epochs
+    private static func keys(of placement: PlacementName, in epochs: EpochStore) -> [UInt32: KeyCrypto.SharedSecret] {
         var keys: [UInt32: KeyCrypto.SharedSecret] = [:]
         for id in epochs.list(of: placement.rawValue).map(\.id) {
             keys[id.epoch] = epochs.get(placement: id.placement, epoch: id.epoch)
@@ -84,6 +112,15 @@ struct RemnantFiles: Sendable {
         for number in 0..<runs.count {
             for plaintext in BackupChunks.encode(try runs.items(ofRun: number)) { try take(plaintext) }
         }
+    }
+}
+
+extension RemnantCipher {
+    /// The remnant as its placement records it.
+    func source(named name: SourceName) -> MergeSource {
+        var source = MergeSource(name, digest: Array(SHA256.hash(data: manifestFile)), end: manifest.trail?.end)
+        source.generation = manifest.generation
+        return source
     }
 }
 

@@ -1,6 +1,7 @@
 import Audit
 package import Backup
 import Cluster
+package import KeyCrypto
 package import KeyModel
 import KeyReplication
 package import Peering
@@ -13,52 +14,43 @@ extension PeerService {
     package static let remnantCount = PeerService(rawValue: 27)
 }
 
-/// How a remnant stands to its placement.
-package enum RemnantStanding: Hashable, Sendable {
-    /// No holder has given a verdict since the node started.
-    case notCompared
-    /// It has so many versions that the placement does not know.
-    case source(keyVersions: Int, secretVersions: Int)
-    /// The placement knows all its versions, but is not open or lacks a voter.
-    case awaitsFullStrength
-    case unreadable
-
-    fileprivate init(_ verdict: RemnantVerdict) {
-        let ofKeys = verdict.unknown.count(where: \.isOfKey)
-        self =
-            verdict.unknown.isEmpty
-            ? .awaitsFullStrength : .source(keyVersions: ofKeys, secretVersions: verdict.unknown.count - ofKeys)
-    }
-}
-
-/// Keeps the rows of a replica that loses to another history, until the placement itself says that it has all their
-/// keys and secrets. The rules are in `docs/design/recovery.md`.
+/// Keeps the rows of a replica that loses to another history, until the placement itself says that it contains them,
+/// or has merged or discarded them. The rules are in `docs/design/recovery.md`.
 package final class RemnantKeeper: Sendable {
     private struct Review {
-        var standing = RemnantStanding.notCompared
-        /// The versions that the placement did not know last time. Nil if all are to be read and asked about.
-        var open: RemnantFiles.Contents?
+        var report: RemnantReport
+        /// Nil if the files are to be read.
+        var contents: RemnantFiles.Contents?
         var dueAt = ContinuousClock.now
     }
 
-    /// How long a remnant waits for its next review while the placement is on its way to full strength.
+    /// How long a remnant waits for its next review at least.
     private static let shortPause = Duration.seconds(1)
-    /// The same for a remnant that waits for an operator, and for the next attempt to write one.
+    /// The same at most, and how long a remnant that could not be written or read waits for the next attempt.
     private static let longPause = Duration.seconds(15)
+    /// A review is followed by a pause of so many times its length, so that a large remnant keeps no holder busy.
+    private static let pauseFactor = 10
 
-    private let core: NodeCore
-    private let files: RemnantFiles
+    let core: NodeCore
+    let files: RemnantFiles
+    private let transfer: RemnantTransfer
     private let observe: @Sendable (KMSError) -> Void
     private let reviews = Mutex<[RemnantName: Review]>([:])
+    /// By remnant: when a caller has last asked for a review that has not ended yet.
+    private let demands = Mutex<[RemnantName: ContinuousClock.Instant]>([:])
+    /// By erased remnant: when the placement has first confirmed that.
+    private let confirmedErasures = Mutex<[RemnantName: ContinuousClock.Instant]>([:])
     private let failedWrites = Mutex<[PlacementName: (error: KMSError, until: ContinuousClock.Instant)]>([:])
     private let lastTurn = Mutex<Task<Void, Never>?>(nil)
     private let trigger = Trigger()
 
-    package init(core: NodeCore, store: RemnantStore, observe: @escaping @Sendable (KMSError) -> Void) {
+    package init(core: NodeCore, store: RemnantStore, keys: NodeKeys, observe: @escaping @Sendable (KMSError) -> Void) {
         self.core = core
         self.observe = observe
         files = RemnantFiles(store: store, core: core)
-        VerdictCall.serve(at: core)
+        transfer = RemnantTransfer(core: core, store: store, keys: keys)
+        VerdictCall.call.serve(at: core)
+        ErasureCall.call.serve(at: core)
         core.cluster.network.serve(.remnantCount) { [weak self] _, body in
             guard let self else { throw KMSError(.overloaded, "the node is shutting down") }
             var reader = try PeerBodyReader(body)
@@ -92,17 +84,47 @@ package final class RemnantKeeper: Sendable {
         let state = try await core.cluster.inspect(group) { store in
             Result { try ReplicaState(of: group, in: store) }
         }.get()
-        let written = try await offload(for: placement) { try $0.write(state, of: placement, group: group) }
-        guard let written else { return }
-        try await record(.remnantWritten(id: written.id), in: placement)
+        let written = try await offload(for: placement) { [epochs = core.materials.epochs] in
+            try $0.write(state, of: placement, group: group, epochs: epochs)
+        }
+        guard let name = written?.name else { return }
+        try await record(.remnantWritten(id: name.id), in: placement)
+        // The question puts it on the placement's record before this node is a holder again. Reviews repeat that.
+        let remnant = try await offload(for: placement) { try $0.store.open(name) }
+        let source = remnant.source(named: SourceName(remnant: name.id, at: core.node))
+        let outline = RemnantFiles.Contents(manifest: remnant.manifest, source: source, versions: [])
+        _ = await VerdictCall.ask(about: outline, of: placement, from: core)
+    }
+
+    // MARK: Reading
+
+    /// Opens a remnant of this or another node at a holder. A placement with a majority then has it on record.
+    package func open(_ name: SourceName, of placement: PlacementName) async throws(KMSError) -> RemnantReader {
+        let (reader, owner) = try await transfer.open(name, of: placement)
+        if let runtime = try? await core.confirmedRuntime(of: placement) {
+            try await core.note(reader.source, of: owner, at: runtime)
+        }
+        return reader
     }
 
     // MARK: Asking
 
     /// What is on the disk now, with the result of each one's last review.
-    package func standings() throws -> [(name: RemnantName, standing: RemnantStanding)] {
-        let known = reviews.withLock { $0.mapValues(\.standing) }
-        return try files.store.list().map { ($0, known[$0] ?? .notCompared) }
+    package func reports() throws -> [RemnantReport] {
+        let known = reviews.withLock { $0.mapValues(\.report) }
+        return try files.store.list().map { known[$0] ?? RemnantReport($0) }
+    }
+
+    /// Reviews the remnants of one placement or of all, so that a caller sees the effect of its last command. A review
+    /// that takes longer than `patience` goes on by itself.
+    package func review(of placement: PlacementName? = nil, within patience: Duration) async {
+        let names = ((try? files.store.list()) ?? []).filter { $0.placement == placement?.rawValue ?? $0.placement }
+        guard !names.isEmpty else { return }
+        let asked = ContinuousClock.now
+        demands.withLock { demands in for name in names { demands[name] = asked } }
+        trigger.fire()
+        let isPending = { self.demands.withLock { demands in names.contains { demands[$0] != nil } } }
+        while isPending(), .now - asked < patience, !Task.isCancelled { try? await Task.sleep(for: .milliseconds(10)) }
     }
 
     /// The placements whose rows wait for a remnant that cannot be written. Rows that still wait are tried again soon
@@ -126,18 +148,12 @@ package final class RemnantKeeper: Sendable {
         return (try? reader.number()) != 0
     }
 
-    /// An operator's next command must not fail for a remnant that the next review would erase. A review that takes
-    /// longer goes on by itself, because silence would pass for having no remnant.
+    /// An operator's next command must not fail for a remnant that the next review would erase.
     private func countAfterReview(of placement: PlacementName) async throws -> Int {
-        let names = { try self.files.store.list().filter { $0.placement == placement.rawValue } }
-        let asked = ContinuousClock.now
-        let present = try names()
-        reviews.withLock { reviews in for name in present { reviews[name, default: Review()].dueAt = asked } }
-        trigger.fire()
-        let isPending = { self.reviews.withLock { reviews in present.contains { reviews[$0]?.dueAt == asked } } }
-        while isPending(), .now - asked < .seconds(3) { try await Task.sleep(for: .milliseconds(20)) }
-        // A fenced replica is about to become one.
-        return try names().count + (core.placements[placement]?.status.isFenced == true ? 1 : 0)
+        await review(of: placement, within: .seconds(3))
+        // A fenced or diverged replica is about to become one.
+        let isComing = core.placements[placement].map { $0.status.isFenced || $0.status.hasDiverged } ?? false
+        return try files.store.list().count { $0.placement == placement.rawValue } + (isComing ? 1 : 0)
     }
 
     // MARK: Erasing
@@ -157,45 +173,81 @@ package final class RemnantKeeper: Sendable {
     private func reviewAll() async throws -> NextPass {
         let names = try files.store.list()
         reviews.withLock { reviews in reviews = reviews.filter { names.contains($0.key) } }
+        demands.withLock { demands in demands = demands.filter { names.contains($0.key) } }
         for name in names where !Task.isCancelled {
-            let last = reviews.withLock { $0[name] } ?? Review()
-            guard last.dueAt <= .now else { continue }
-            let next = try await review(name, after: last)
+            let last = reviews.withLock { $0[name] } ?? Review(report: RemnantReport(name))
+            let began = ContinuousClock.now
+            guard last.dueAt <= began || demands.withLock({ $0[name] != nil }) else { continue }
+            let next = try await review(after: last)
             reviews.withLock { $0[name] = next }
+            demands.withLock { if $0[name] ?? began <= began { $0[name] = nil } }
         }
+        // These come last, because receipts stop waiting for a node once none of its remnants is on record.
+        let next = try await reportErasures()
         let dueAt = reviews.withLock { $0.values.map(\.dueAt).min() }
-        return dueAt.map { .after(max(.zero, $0 - .now)) } ?? .settled
+        return next.or(dueAt.map { .after(max(.zero, $0 - .now)) } ?? .settled)
     }
 
     /// Nil if the remnant was erased.
-    private func review(_ name: RemnantName, after last: Review) async throws -> Review? {
+    private func review(after last: Review) async throws -> Review? {
+        let name = last.report.name
         let placement = try PlacementName(name.placement)
-        let asked: RemnantFiles.Contents
+        var next = last
+        let contents = if let known = last.contents { known } else { try await read(&next, of: placement) }
+        let isReadable = contents.manifest != nil
+        let began = ContinuousClock.now
+        guard let (verdict, root) = await VerdictCall.ask(about: contents, of: placement, from: core) else {
+            next.dueAt = .now + (isReadable ? Self.shortPause : Self.longPause)
+            return next
+        }
+        // Nobody knows which versions an unreadable remnant has, so only an operator can give it up.
+        let counts = isReadable || verdict.state == .discarded
+        if counts, verdict.allowsErasure {
+            try await record(.remnantErased(id: name.id), in: placement)
+            try await offload(for: placement) { try $0.store.eraseAndRemember(name) }
+            return nil
+        }
+        if counts { next.report.take(verdict, ofTrailFrom: root) }
+        let pause = max(Self.shortPause, (.now - began) * Self.pauseFactor)
+        next.dueAt = .now + (counts ? min(pause, Self.longPause) : Self.longPause)
+        return next
+    }
+
+    /// Publishes what the files say at once, because no verdict may come for long.
+    private func read(_ review: inout Review, of placement: PlacementName) async throws -> RemnantFiles.Contents {
+        let name = review.report.name
+        let contents: RemnantFiles.Contents
         do {
-            asked = if let open = last.open { open } else { try await offload(for: placement) { try $0.read(name) } }
+            contents = try await offload(for: placement) { try $0.read(name) }
+            review.contents = contents
         } catch {
-            if Task.isCancelled { return last }
+            try Task.checkCancellation()
             observe(KMSError(.internalError, "remnant \(name) cannot be read", cause: error))
-            return Review(standing: .unreadable, dueAt: .now + Self.longPause)
+            contents = files.describeUnreadable(name)
         }
-        // A fenced node keeps everything as it is.
-        guard core.cluster.fence == nil,
-            let verdict = await VerdictCall.ask(
-                about: asked.versions, of: placement, under: asked.manifest.jurisdictions, from: core)
-        else {
-            let standing = last.standing == .unreadable ? .notCompared : last.standing
-            return Review(standing: standing, open: asked, dueAt: .now + Self.shortPause)
+        review.report.standing = contents.manifest == nil ? .unreadable : .notCompared
+        review.report.manifest = contents.manifest
+        review.report.digest = contents.source.digest
+        reviews.withLock { [review] in $0[name] = review }
+        return contents
+    }
+
+    /// Each is reported once more after a pause, because a holder that has just opened it may record it again.
+    private func reportErasures() async throws -> NextPass {
+        var next = NextPass.settled
+        for name in try files.store.erased() where !Task.isCancelled {
+            let confirmedAt = confirmedErasures.withLock { $0[name] }
+            if let confirmedAt, .now < confirmedAt + Self.longPause {
+                next = next.or(.after(confirmedAt + Self.longPause - .now))
+            } else if await ErasureCall.report(name, from: core) {
+                if confirmedAt != nil { try files.store.forget(name) }
+                confirmedErasures.withLock { $0[name] = confirmedAt == nil ? .now : nil }
+                next = next.or(.after(Self.longPause))
+            } else {
+                next = next.or(.after(Self.shortPause))
+            }
         }
-        guard verdict.allowsErasure else {
-            let open = RemnantFiles.Contents(manifest: asked.manifest, versions: verdict.unknown)
-            let pause = verdict.unknown.isEmpty ? Self.shortPause : Self.longPause
-            return Review(standing: RemnantStanding(verdict), open: open, dueAt: .now + pause)
-        }
-        // The placement may have been recovered again since it knew the other versions.
-        if last.open != nil { return try await review(name, after: Review(standing: last.standing)) }
-        try await record(.remnantErased(id: name.id), in: placement)
-        try await offload(for: placement) { try $0.store.erase(name) }
-        return nil
+        return next
     }
 
     // MARK: Steps
@@ -223,7 +275,7 @@ package final class RemnantKeeper: Sendable {
         try await WorkerPool.walks.run(for: nil, in: placement) { [files] _ in Result { try work(files) } }.get()
     }
 
-    private func record(_ effect: RestoreEffect, in placement: PlacementName) async throws(KMSError) {
+    func record(_ effect: RestoreEffect, in placement: PlacementName) async throws(KMSError) {
         try await core.serve(.manageNodes, in: core.ownContext) { call in
             call.record.decision = .allow
             call.record.placement = placement.rawValue

@@ -1,3 +1,4 @@
+import Backup
 import Cluster
 import KeyModel
 import KeyReplication
@@ -14,55 +15,62 @@ extension PeerService {
 ///
 /// The answer tells nothing to a node that lacks the rows, because each version is named by a random ID.
 enum VerdictCall {
+    /// A verdict, and the first mark of the placement's trail.
+    typealias Answer = (verdict: RemnantVerdict, root: MarkID?)
+
+    static let call = HolderCall(service: .remnantVerdict, answer: answer)
+
     /// A question ends once it has this many bytes.
     private static let pageBytes = 128 << 10
-    private static let timeout = Duration.seconds(5)
+    /// By their numbers in an answer.
+    private static let standings: [SourceStanding] = [.unknown, .contained, .merged, .discarded, .source]
 
-    /// The verdict of the first holder that gives one, beginning with this node.
-    static func ask(
-        about versions: [HeldVersion], of placement: PlacementName, under jurisdictions: [String], from core: NodeCore
-    ) async -> RemnantVerdict? {
-        let judges = core.directory.state.judges(ofRemnantOf: placement, under: jurisdictions)
-        let own = judges.filter { $0 == core.cluster.replica }
-        for judge in own + judges.filter(core.cluster.network.isConnected(to:)) {
-            if let verdict = try? await ask(judge, about: versions, of: placement, from: core) { return verdict }
+    /// The verdict of the first holder that gives one. That holder puts the remnant on the placement's record.
+    static func ask(about remnant: RemnantFiles.Contents, of placement: PlacementName, from core: NodeCore) async
+        -> Answer?
+    {
+        for judge in core.judges(of: placement, under: remnant.manifest?.jurisdictions) {
+            if let answer = try? await ask(judge, about: remnant, of: placement, from: core) { return answer }
         }
         return nil
     }
 
     private static func ask(
-        _ judge: ReplicaID, about versions: [HeldVersion], of placement: PlacementName, from core: NodeCore
-    ) async throws -> RemnantVerdict {
-        var verdict = RemnantVerdict(unknown: [], isAtFullStrength: true)
-        var firstTerm: UInt64?
-        var rest = versions[...]
-        repeat {
+        _ judge: ReplicaID, about remnant: RemnantFiles.Contents, of placement: PlacementName, from core: NodeCore
+    ) async throws -> Answer {
+        var head = PeerBodyWriter(placement)
+        head.add(remnant.source)
+        var unknown: [HeldVersion] = []
+        var isAtFullStrength = true
+        var first: [UInt64]?
+        var rest = remnant.versions[...]
+        while true {
             try Task.checkCancellation()
-            let (question, page) = takePage(from: &rest, of: placement)
-            let bytes =
-                if judge == core.cluster.replica {
-                    try await answer(question, at: core)
-                } else {
-                    try await core.cluster.network.call(.remnantVerdict, on: judge, body: question, timeout: timeout)
-                }
-            var reader = try PeerBodyReader(bytes)
-            let term = try reader.number()
-            let isAtFullStrength = try reader.number() != 0
+            let (question, page) = takePage(from: &rest, after: head)
+            var reader = try PeerBodyReader(try await call.ask(judge, question, from: core))
+            let basis = try (0..<3).map { _ in try reader.number() }
+            isAtFullStrength = try reader.number() != 0 && isAtFullStrength
+            let root = MarkID(try reader.field(limit: 16))
             let areKnown = try reader.field(limit: page.count)
-            guard areKnown.count == page.count else { throw PeerBodyReader.malformed }
-            // A recovery between two pages could have lost what the first one has found.
-            guard term == firstTerm ?? term else { throw KMSError(.stale, "placement \(placement) has a new term") }
-            firstTerm = term
-            verdict.unknown += zip(page, areKnown).filter { _, isKnown in isKnown == 0 }.map(\.0)
-            verdict.isAtFullStrength = verdict.isAtFullStrength && isAtFullStrength
-        } while !rest.isEmpty
-        return verdict
+            guard areKnown.count == page.count, basis[1] < standings.count,
+                let state = UInt32(exactly: basis[2]).flatMap(MergeSource.State.init)
+            else { throw PeerBodyReader.malformed }
+            // A recovery or a restore between two pages could have lost what the first one has found.
+            guard basis == first ?? basis else { throw KMSError(.stale, "placement \(placement) has changed") }
+            first = basis
+            unknown += zip(page, areKnown).filter { _, isKnown in isKnown == 0 }.map(\.0)
+            guard rest.isEmpty else { continue }
+            let answer = standings[Int(basis[1])]
+            return (
+                RemnantVerdict(unknown: unknown, isAtFullStrength: isAtFullStrength, answer: answer, state: state), root
+            )
+        }
     }
 
-    private static func takePage(
-        from rest: inout ArraySlice<HeldVersion>, of placement: PlacementName
-    ) -> (question: [UInt8], page: [HeldVersion]) {
-        var writer = PeerBodyWriter(placement)
+    private static func takePage(from rest: inout ArraySlice<HeldVersion>, after head: PeerBodyWriter)
+        -> (question: [UInt8], page: [HeldVersion])
+    {
+        var writer = head
         var page: [HeldVersion] = []
         while writer.bytes.count < pageBytes, let version = rest.popFirst() {
             writer.add(version)
@@ -72,31 +80,30 @@ enum VerdictCall {
         return (writer.bytes, page)
     }
 
-    static func serve(at core: NodeCore) {
-        core.cluster.network.serve(.remnantVerdict) { [weak core] _, body in
-            guard let core else { throw KMSError(.overloaded, "the node is shutting down") }
-            return try await answer(body, at: core)
-        }
-    }
-
-    private static func answer(_ question: [UInt8], at core: NodeCore) async throws -> [UInt8] {
+    private static func answer(_ question: [UInt8], to owner: RemnantOwner, at core: NodeCore) async throws -> [UInt8] {
         var reader = try PeerBodyReader(question)
         let name = try PlacementName(try reader.text(limit: 64))
+        let source = try reader.source(at: owner.name)
         let versions = try reader.versions()
         try reader.finish()
+        let runtime = try await core.confirmedRuntime(of: name)
+        // A ledger that is full gets room only by verdicts. The next question tries again.
+        try? await core.note(source, of: owner, at: runtime)
         let absent = KMSError(.stale, "placement \(name) does not work on this node")
-        guard let runtime = core.placements[name], !runtime.status.isStopped else { throw absent }
-        try await core.cluster.quorumRead(of: runtime.group)
         guard let status = await core.cluster.statuses().first(where: { $0.group == runtime.group }) else {
             throw absent
         }
         let digests = MaterialDigests(of: name, at: core)
         let verdict = try await WorkerPool.walks.run(for: nil, in: name) { _ in
-            RemnantVerdict(on: versions, by: runtime.view, members: status.membership, digest: digests.digest)
+            RemnantVerdict(
+                on: versions, of: source, by: runtime.view, members: status.membership, digest: digests.digest)
         }
-        guard let verdict else { throw absent }
+        guard let verdict, let standing = standings.firstIndex(of: verdict.answer) else { throw absent }
+        var writer = PeerBodyWriter(numbers: [
+            status.term.rawValue, UInt64(standing), UInt64(verdict.state.rawValue), verdict.isAtFullStrength ? 1 : 0,
+        ])
+        writer.field(runtime.view.history.trail.root?.bytes ?? [])
         let unknown = Set(verdict.unknown)
-        var writer = PeerBodyWriter(numbers: [status.term.rawValue, verdict.isAtFullStrength ? 1 : 0])
         writer.field(versions.map { unknown.contains($0) ? 0 : 1 } as [UInt8])
         return writer.bytes
     }
@@ -105,6 +112,13 @@ enum VerdictCall {
 private enum VersionTag: UInt64 { case end, key, secret }
 
 extension PeerBodyWriter {
+    fileprivate mutating func add(_ source: MergeSource) {
+        field(source.name.id.utf8)
+        field(source.digest)
+        field((source.end?.text ?? "").utf8)
+        number(source.generation)
+    }
+
     fileprivate mutating func add(_ version: HeldVersion) {
         switch version {
         case .key(let id, let version, let createdAt, let digest):
@@ -126,6 +140,13 @@ extension PeerBodyWriter {
 }
 
 extension PeerBodyReader {
+    fileprivate mutating func source(at node: String) throws -> MergeSource {
+        var source = MergeSource(
+            try remnant(at: node), digest: try field(limit: 32), end: TrailPlace(text: try text(limit: 80)))
+        source.generation = try number()
+        return source
+    }
+
     fileprivate mutating func versions() throws -> [HeldVersion] {
         var versions: [HeldVersion] = []
         while let version = try version() { versions.append(version) }

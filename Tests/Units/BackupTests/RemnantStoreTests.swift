@@ -56,7 +56,7 @@ struct RemnantStoreTests {
 
     private func read(_ name: RemnantName) throws -> [[UInt8]] {
         let remnant = try restarted().open(name)
-        return try remnant.manifest.chunks.map(remnant.plaintext(ofChunk:))
+        return try remnant.manifest.chunks.map { try remnant.plaintext(of: store.chunk($0, of: name), named: $0) }
     }
 
     private func restarted() throws -> RemnantStore { try RemnantStore(data: folder.path, cluster: [7], seal: seal) }

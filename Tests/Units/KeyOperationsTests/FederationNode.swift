@@ -105,7 +105,7 @@ final class FederationNode: Sendable {
         distributor = EpochKeyDistributor(core: core, keys: nodeKeys, network: network) { _, _ in }
         rotationController = RotationController(rotations: services.rotations) { _, _ in }
         let remnantStore = try RemnantStore(data: directory, cluster: Federation.cluster, seal: seal)
-        remnants = RemnantKeeper(core: core, store: remnantStore) { _ in }
+        remnants = RemnantKeeper(core: core, store: remnantStore, keys: nodeKeys) { _ in }
         placementController = PlacementController(core: core, remnants: remnants) { _ in }
         let entry = DirectoryNode(
             name: name, number: number, incarnation: 1, region: region.name, storeID: identity.store,

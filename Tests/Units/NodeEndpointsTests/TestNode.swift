@@ -113,7 +113,7 @@ final class TestNode: Sendable {
             name: "node-1", number: 1, incarnation: 1, region: "eu-west", storeID: clusterID,
             sealingKey: nodeKeys.publicKey, peerEndpoint: "node-1:1", apiEndpoint: "node-1:2")
         let remnantStore = try RemnantStore(data: directory, cluster: clusterID, seal: seal)
-        let remnants = RemnantKeeper(core: core, store: remnantStore) { _ in }
+        let remnants = RemnantKeeper(core: core, store: remnantStore, keys: nodeKeys) { _ in }
         controllers = (
             DirectoryController(
                 cluster: cluster, view: view,

@@ -98,6 +98,7 @@ FEDERATION = {
     ),
     "DrainNode": fixed(node="x"),
     "RejoinNode": fixed(node="b", flaw={"node": "x"}),
+    "FenceNode": fixed(node="x"),
     "IsolateNode": fixed(node="a", seconds=0, flaw={"seconds": 9999}),
     "PrepareSilence": fixed(node="a", drill=bytes(16), nodes=["b", "c"], milliseconds=1000, flaw={"milliseconds": 0}),
     "BeginSilence": fixed(drill=bytes(16)),

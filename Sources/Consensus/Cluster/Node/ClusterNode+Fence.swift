@@ -2,6 +2,7 @@ import Peering
 package import Raft
 import Storage
 import Synchronization
+import Wire
 
 /// A node that was given up by a recovery, a rejoin or a removal may hold a history that has been abandoned. Together
 /// with others like it, it could form a majority, so it stops as soon as it learns of that.
@@ -20,6 +21,9 @@ extension ClusterNode {
         guard let age = freshness(of: GroupID(1)) else { return diskAcceptance.refusal }
         return age < .seconds(2) ? nil : diskAcceptance.refusal(newerThan: .now - age)
     }
+
+    /// The ID of this node's store, and the first lineage of its directory or zero.
+    package var ownDisk: (store: [UInt8], firstLineage: UInt64) { (identity.store, lineage?.first ?? 0) }
 
     /// Keeps the directory's lineage on the disk. After a crash, peers connect before the directory's log is applied.
     package func storeLineage() {
@@ -44,6 +48,11 @@ extension ClusterNode {
 
     /// Stops a replica whose history is abandoned, and keeps it.
     package func setAside(_ group: GroupID) { shards[group].post(.setAside(group)) }
+
+    /// Stops a replica that has applied other entries than the leader of this term, and keeps it.
+    package func noteDivergence(of group: GroupID, fromLeaderOf term: Term) {
+        shards[group].post(.diverge(group, term))
+    }
 
     /// Lets the node take part again. Its replicas stay fenced, each until a recovery continues it.
     package func liftFence() async throws(ClusterError) {

@@ -16,6 +16,7 @@ package final class PublishedGroupStatus: Sendable {
     private let freshValue = Atomic<UInt64>(0)
     private let stoppedValue = Atomic<Bool>(false)
     private let fencedValue = Atomic<Bool>(false)
+    private let divergedValue = Atomic<Bool>(false)
 
     package init(group: GroupID) { self.group = group }
 
@@ -29,10 +30,12 @@ package final class PublishedGroupStatus: Sendable {
     /// Monotonic nanoseconds at which everything applied here was known to be everything acknowledged anywhere; 0 for
     /// never.
     package var freshAt: UInt64 { freshValue.load(ordering: .acquiring) }
-    /// Halted, quarantined or fenced: must not serve.
+    /// Halted, quarantined, diverged or fenced: must not serve.
     package var isStopped: Bool { stoppedValue.load(ordering: .relaxed) }
     /// Stopped with its log and rows intact, so that a recovery can continue it.
     package var isFenced: Bool { fencedValue.load(ordering: .relaxed) }
+    /// Stopped with its log and rows intact, because they contradict those of its leader.
+    package var hasDiverged: Bool { divergedValue.load(ordering: .relaxed) }
 
     func publish(leader: ReplicaID, term: Term, commit: LogIndex, last: LogIndex, isLeader: Bool) {
         leaderValue.store(leader.rawValue, ordering: .relaxed)
@@ -48,9 +51,10 @@ package final class PublishedGroupStatus: Sendable {
         if freshAt > freshValue.load(ordering: .relaxed) { freshValue.store(freshAt, ordering: .releasing) }
     }
 
-    func publish(isStopped: Bool, isFenced: Bool) {
+    func publish(isStopped: Bool, isFenced: Bool, hasDiverged: Bool = false) {
         // A confirmation from before the stop says nothing of a history that begins anew.
         if !isStopped { freshValue.store(0, ordering: .releasing) }
+        divergedValue.store(hasDiverged, ordering: .relaxed)
         fencedValue.store(isFenced, ordering: .relaxed)
         stoppedValue.store(isStopped, ordering: .relaxed)
     }

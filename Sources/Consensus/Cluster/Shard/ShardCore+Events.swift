@@ -56,6 +56,7 @@ extension ShardCore {
             effects.completions.append { completion(result) }
         case .fence(let reason): fence(because: reason)
         case .setAside(let id): setAside(id)
+        case .diverge(let id, let term): if let group = group(id) { diverge(group, fromLeaderOf: term) }
         case .inspect(let body): body(store)
         }
     }
@@ -128,7 +129,7 @@ extension ShardCore {
             stop(group, because: .quarantined(text))
             return
         }
-        guard !showsAnotherHistory(message, than: group) else { return halt(group, contradictedIn: message.term) }
+        guard !showsAnotherHistory(message, than: group) else { return diverge(group, fromLeaderOf: message.term) }
         group.hear(message.from, at: now)
         if group.isLeader {
             if message.kind == .propose { group.commitNotices.noteProposal(of: message.from, at: now) }
@@ -139,7 +140,7 @@ extension ShardCore {
         } catch .contradictsCommitted {
             // Disks that lied about a sync can help such a leader into office. What is here may be the last copy of
             // what is gone there, and an answer would count for entries that this replica does not have.
-            halt(group, contradictedIn: message.term)
+            diverge(group, fromLeaderOf: message.term)
         } catch {
             // A stale or unknown sender, or nonsense: it is dropped, and the sender repeats what matters.
         }
@@ -158,13 +159,6 @@ extension ShardCore {
             }
         guard let named, named.index > .zero, message.term >= group.core.term else { return false }
         return named.index <= group.applied.index && named.term > group.applied.term
-    }
-
-    private func halt(_ group: ShardGroup, contradictedIn term: Term) {
-        let reason =
-            "the leader of term \(term.rawValue) lacks entries that are committed here, "
-            + "up to index \(group.core.commitIndex.rawValue): acknowledged writes are gone there"
-        stop(group, because: .halted(reason))
     }
 
     /// Whether a replica says that it follows this leader, and has what it was told of.

@@ -38,9 +38,7 @@ extension ShardCore {
         let place = groups.firstIndex { $0.id > stored.group } ?? groups.count
         groups.insert(group, at: place)
         group.touch()
-        if let reason = try store.fact(for: Self.quarantineKey(stored.group)) {
-            stop(group, because: .quarantined(String(decoding: reason, as: UTF8.self)))
-        }
+        try resumeDivergence(of: group)
         if let reason = try FenceFacts.reason(of: stored.group, as: configuration.replica, in: store) {
             stop(group, because: .fenced(reason))
         }
@@ -69,6 +67,7 @@ extension ShardCore {
             if try store.fact(for: FenceFacts.key(specification.group)) != nil {
                 try store.setFact(nil, for: FenceFacts.key(specification.group))
             }
+            try forgetDivergence(of: specification.group)
             // A founder's replica would vote at once, so only an empty one may follow one that was removed.
             if specification.start == .zero { try store.removeTombstone(of: specification.group) }
             try store.createGroup(
@@ -100,7 +99,7 @@ extension ShardCore {
             let isOwn = !group.isFenced || group.core.membership.contains(configuration.replica)
             try store.setFact(isOwn ? FormerReplica(group).encoded : nil, for: FormerReplica.key(id))
             try store.removeGroup(id)
-            try store.setFact(nil, for: Self.quarantineKey(id))
+            try forgetDivergence(of: id)
             if group.isFenced { try store.setFact(nil, for: FenceFacts.key(id)) }
             handOutSweep()
             return nil
@@ -139,6 +138,7 @@ package struct GroupStatus: Hashable, Sendable {
     package var matches: [ReplicaMatch]
     package var stopped: String?
     package var isFenced: Bool
+    package var hasDiverged: Bool
 
     init(_ group: ShardGroup, isActive: (ReplicaID) -> Bool) {
         self.group = group.id
@@ -149,6 +149,7 @@ package struct GroupStatus: Hashable, Sendable {
         lastIndex = group.core.lastIndex
         lastTerm = group.core.lastPosition.term
         isFenced = group.isFenced
+        hasDiverged = group.hasDiverged
         isLeader = group.isLeader
         membership = group.core.membership
         matches = group.core.status.progress.map {

@@ -105,6 +105,7 @@ extension ShardCore {
         let members = Membership(voters: [configuration.replica])
         try store.apply([GroupApply(group: id, changes: TableChanges(), applied: group.applied, membership: members)])
         if wasFenced {
+            try forgetDivergence(of: id)
             try store.setFact(nil, for: FenceFacts.key(id))
             group.published.publish(isStopped: false, isFenced: false)
         }

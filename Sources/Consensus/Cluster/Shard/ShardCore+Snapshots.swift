@@ -49,6 +49,11 @@ extension ShardCore {
             try staging.accept(chunk)
             if chunk.isLast {
                 try staging.verify()
+                if try wouldLoseWrites(of: group, to: offer, in: staging) {
+                    diverge(group, fromLeaderOf: offer.term)
+                    discardIncoming(of: group)
+                    return answer(completion, .failure(.refused("the replica has writes that the snapshot lacks")))
+                }
                 let isLarge = offer.descriptor.totalBytes > configuration.inlineSnapshotBytes
                 if isLarge, group.stopped == nil, let loader = group.machine.makeLoader() {
                     let read = SnapshotRead(offer, table: try staging.table(), loader: loader)
@@ -62,6 +67,16 @@ extension ShardCore {
         } catch {
             answer(completion, .failure(.storage("\(error)")))
         }
+    }
+
+    /// A snapshot that the log has overtaken lacks writes too, and is never installed.
+    private func wouldLoseWrites(of group: ShardGroup, to offer: SnapshotOffer, in staging: any SnapshotStaging)
+        throws(StorageError) -> Bool
+    {
+        guard offer.term >= group.core.term, offer.descriptor.metadata.position.index > group.applied.index else {
+            return false
+        }
+        return group.machine.wouldLoseWrites(to: try staging.table())
     }
 
     /// Installs a snapshot whose rows were read, unless it was given up meanwhile.

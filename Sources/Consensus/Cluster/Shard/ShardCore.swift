@@ -123,10 +123,12 @@ package final class ShardCore<Outbox: ShardOutbox> {
 
     /// Takes the group out of consensus for good and answers everyone who waits.
     func stop(_ group: ShardGroup, because error: ClusterError) {
-        guard group.stopped == nil else { return }
+        // A diverged replica is intact, so a fence keeps it like any other.
+        let isFence = if case .fenced = error { true } else { false }
+        guard group.stopped == nil || group.hasDiverged && isFence else { return }
         group.stopped = error
         group.touch()
-        group.published.publish(isStopped: true, isFenced: group.isFenced)
+        group.published.publish(isStopped: true, isFenced: group.isFenced, hasDiverged: group.hasDiverged)
         cancelRead(of: group, because: error)
         let waiting = group.drainWaiters()
         for proposal in waiting.proposals {
@@ -140,6 +142,10 @@ package final class ShardCore<Outbox: ShardOutbox> {
             // It outlives the process: a replica that forgot what it acknowledged must not vote after a restart either.
             _ = mustSucceed { try store.setFact(Array(reason.utf8), for: Self.quarantineKey(group.id)) }
             effects.notices.append(.quarantined(group.id, reason))
+        case .diverged(let reason):
+            // After a restart it would serve its rows, or take the leader's, before anything has compared them.
+            _ = mustSucceed { try store.setFact(Array(reason.utf8), for: Self.divergenceKey(group.id)) }
+            effects.notices.append(.halted(group.id, "\(error)"))
         case .noSuchGroup: break
         default: effects.notices.append(.halted(group.id, "\(error)"))
         }

@@ -29,6 +29,8 @@ package enum ShardEvent {
     case fence(String)
     /// Stops one replica and keeps it, also after a restart.
     case setAside(GroupID)
+    /// The leader of this term has applied other entries than the replica here.
+    case diverge(GroupID, Term)
     case verifyDigests(GroupID, deadline: UInt64, ProposalCompletion)
     case snapshotSent(GroupID, to: ReplicaID, succeeded: Bool)
     case snapshotOffer(SnapshotOffer, @Sendable (Result<UInt64, ClusterError>) -> Void)

@@ -187,6 +187,7 @@ enum OCSFActivity: Int {
         case .rehearsal: .read
         case .nodeRemoved, .revoked, .replicaWiped, .fencedReplicaRemoved: .delete
         case .topologyApplied, .topologyText, .plan, .nodeReadmitted, .upgraded, .leadershipTransferred, .draining,
+            .fencedByOrder,
             .isolated, .backInService, .unrevoked, .silencePrepared, .silenceBegun, .silentAlready, .silenceEnded,
             .wasNotSilent:
             nil

@@ -1,4 +1,5 @@
 import FoundationEssentials
+package import KeyModel
 
 /// What a remnant consists of. It names no key and no tenant. Layout: `docs/reference/formats.md`.
 package struct RemnantManifest: Codable, Hashable, Sendable {
@@ -20,6 +21,20 @@ package struct RemnantManifest: Codable, Hashable, Sendable {
     package var contents = ""
     /// SHA-256 of each chunk as it is stored, in the order of their items.
     package internal(set) var chunks: [String] = []
+    private var marks: TrailText?
+    private var writesAfter: String?
+
+    /// Where the rows come from. Nil below feature level `markedHistories`, and for rows without a key or a secret.
+    package var trail: Trail? {
+        get { marks?.trail }
+        set { marks = newValue.flatMap(TrailText.init) }
+    }
+
+    /// The last write before those that its items of writes cover. Nil if it has no such items, or they cover all.
+    package var logStart: TrailPlace? {
+        get { writesAfter.flatMap(TrailPlace.init(text:)) }
+        set { writesAfter = newValue?.text }
+    }
 
     package init(placement: String, time: Int64) {
         self.placement = placement
@@ -29,7 +44,7 @@ package struct RemnantManifest: Codable, Hashable, Sendable {
     init(file: [UInt8], authenticatedBy cipher: BackupCipher) throws(BackupError) {
         let body = try ManifestFile.body(of: file, authenticatedBy: cipher)
         guard let manifest = try? JSONDecoder().decode(Self.self, from: Data(body)),
-            manifest.format == Self.newestFormat
+            manifest.format == Self.newestFormat, (manifest.marks == nil) == (manifest.trail == nil)
         else { throw BackupError("the manifest is of a format that this version does not know") }
         self = manifest
     }

@@ -12,9 +12,9 @@ package final class RemnantStore: Sendable {
     package static let folderName = "remnants"
     /// A folder has this file while it is written or erased. Only such a folder is removed without a verdict.
     private static let unfinishedMark = "unfinished"
-    /// The number under which a remnant's epoch store has the key of its chunks. No epoch has it.
-    fileprivate static let chunkKeyNumber: UInt32 = 0
-    fileprivate static let manifestName = "manifest"
+    /// Ends the name of the file that stands for an erased remnant until its placement knows of that.
+    private static let erasedSuffix = ".erased"
+    private static let manifestName = "manifest"
 
     private let root: String
     private let cluster: [UInt8]
@@ -39,15 +39,10 @@ package final class RemnantStore: Sendable {
         _ manifest: RemnantManifest, epochKeys: [UInt32: SharedSecret],
         plaintexts: (([UInt8]) throws -> Void) throws -> Void
     ) throws -> RemnantName {
+        let chunkKey = SharedSecret(try SystemRandom().secret(KeyHierarchy.keySize))
+        let keys = epochKeys.merging([RemnantCipher.chunkKeyNumber: chunkKey]) { _, own in own }
         let name = try makeFolder(for: manifest)
-        do {
-            let chunkKey = SharedSecret(try SystemRandom().secret(KeyHierarchy.keySize))
-            try withKeys(of: name) { store in
-                _ = try store.put(chunkKey.bytes, placement: name.placement, epoch: Self.chunkKeyNumber)
-                for (number, key) in epochKeys {
-                    _ = try store.put(key.bytes, placement: name.placement, epoch: number)
-                }
-            }
+        try fill(name, keys: keys) {
             let cipher = BackupCipher(epochKey: chunkKey)
             var listed = manifest
             try plaintexts { plaintext in
@@ -56,10 +51,33 @@ package final class RemnantStore: Sendable {
                 try SecretFile.replaceAndOverwrite(path(of: name, chunkName), with: chunk)
                 listed.chunks.append(chunkName)
             }
-            let file = try ManifestFile.encode(listed, under: cipher)
-            try SecretFile.replaceAndOverwrite(path(of: name, Self.manifestName), with: file)
+            return try ManifestFile.encode(listed, under: cipher)
+        }
+        return name
+    }
+
+    /// Copies a remnant of another store, and seals its keys anew. It keeps its name if that is free, so that the
+    /// placement's record of it still fits.
+    package func copy(_ original: RemnantName, from other: RemnantStore) throws -> RemnantName {
+        let remnant = try other.open(original)
+        let name = try makeFolder(for: remnant.manifest, preferring: original)
+        try fill(name, keys: remnant.keys) {
+            for chunk in remnant.manifest.chunks {
+                try SecretFile.replaceAndOverwrite(path(of: name, chunk), with: other.chunk(chunk, of: original))
+            }
+            return remnant.manifestFile
+        }
+        return name
+    }
+
+    /// `chunks` writes those, and returns the file of the manifest.
+    private func fill(_ name: RemnantName, keys: [UInt32: SharedSecret], chunks: () throws -> [UInt8]) throws {
+        do {
+            try withKeys(of: name) { store in
+                for (number, key) in keys { _ = try store.put(key.bytes, placement: name.placement, epoch: number) }
+            }
+            try SecretFile.replaceAndOverwrite(path(of: name, Self.manifestName), with: try chunks())
             try SecretFile.erase(path(of: name, Self.unfinishedMark))
-            return name
         } catch {
             try? erase(name)
             throw error
@@ -67,13 +85,45 @@ package final class RemnantStore: Sendable {
     }
 
     /// Unseals a remnant's keys, and authenticates its manifest.
-    package func open(_ name: RemnantName) throws -> OpenRemnant {
+    package func open(_ name: RemnantName) throws -> RemnantCipher {
         var keys: [UInt32: SharedSecret] = [:]
         try withKeys(of: name) { store in
             for id in store.list().map(\.id) { keys[id.epoch] = store.get(placement: name.placement, epoch: id.epoch) }
         }
-        return try OpenRemnant(in: path(of: name), keys: keys)
+        return try RemnantCipher(manifest: manifestFile(of: name), keys: keys)
     }
+
+    /// As it is stored. Nothing has authenticated it.
+    package func manifestFile(of name: RemnantName) throws -> [UInt8] {
+        guard let file = try SecretFile.read(path(of: name, Self.manifestName), limit: ManifestFile.sizeLimit) else {
+            throw BackupError("its manifest is missing")
+        }
+        return file
+    }
+
+    /// One of the chunks that a remnant's manifest lists, as it is stored.
+    package func chunk(_ chunk: String, of name: RemnantName) throws -> [UInt8] {
+        guard let bytes = try SecretFile.read(path(of: name, chunk), limit: BackupCipher.chunkLimit),
+            BackupCipher.name(of: bytes) == chunk
+        else { throw BackupError("chunk \(chunk) is missing or damaged") }
+        return bytes
+    }
+
+    /// Erases a remnant that its placement may have on record. It is among `erased` until `forget`.
+    package func eraseAndRemember(_ name: RemnantName) throws {
+        try SecretFile.replaceAndOverwrite(path(of: name) + Self.erasedSuffix, with: [])
+        try erase(name)
+    }
+
+    /// The remnants whose keys are gone, and whose placements may not know that yet.
+    package func erased() throws -> [RemnantName] {
+        try entries().filter { $0.id.hasSuffix(Self.erasedSuffix) }
+            .map { RemnantName(placement: $0.placement, id: String($0.id.dropLast(Self.erasedSuffix.count))) }
+            .filter { !Self.isFolder(path(of: $0)) }
+    }
+
+    /// The placement knows of the erasure.
+    package func forget(_ name: RemnantName) throws { try SecretFile.erase(path(of: name) + Self.erasedSuffix) }
 
     /// Overwrites the keys first, so that no rest of the chunks can be read. It may be repeated.
     package func erase(_ name: RemnantName) throws {
@@ -109,25 +159,28 @@ package final class RemnantStore: Sendable {
         }
     }
 
-    /// A clock that has gone back must not lead to the folder of another remnant.
-    private func makeFolder(for manifest: RemnantManifest) throws -> RemnantName {
+    /// A clock that has gone back must not lead to the name of another remnant.
+    private func makeFolder(for manifest: RemnantManifest, preferring wanted: RemnantName? = nil) throws -> RemnantName
+    {
         try sealedFiles.withLock { _ in
             var time = manifest.time
-            var name: RemnantName
-            repeat {
-                name = RemnantName(placement: manifest.placement, id: BackupManifest.id(at: time))
+            var name = wanted ?? RemnantName(placement: manifest.placement, id: BackupManifest.id(at: time))
+            while TextFile.exists(path(of: name)) || TextFile.exists(path(of: name) + Self.erasedSuffix) {
                 time += 1
-            } while TextFile.exists(path(of: name))
+                name = RemnantName(placement: manifest.placement, id: BackupManifest.id(at: time))
+            }
             try PrivateFile.makeDirectory(path(of: name))
             try SecretFile.replaceAndOverwrite(path(of: name, Self.unfinishedMark), with: [])
             return name
         }
     }
 
-    private func folders() throws -> [RemnantName] {
+    private func folders() throws -> [RemnantName] { try entries().filter { Self.isFolder(path(of: $0)) } }
+
+    private func entries() throws -> [RemnantName] {
         try Self.entries(of: root).filter(NameRules.isName).flatMap { placement in
             try Self.entries(of: "\(root)/\(placement)").map { RemnantName(placement: placement, id: $0) }
-        }.filter { Self.isFolder(path(of: $0)) }
+        }
     }
 
     /// The mark is itself written beside its place first.
@@ -148,35 +201,5 @@ package final class RemnantStore: Sendable {
     private static func isFolder(_ path: String) -> Bool {
         var status = stat()
         return stat(path, &status) == 0 && status.st_mode & S_IFMT == S_IFDIR
-    }
-}
-
-/// A remnant whose keys are unsealed.
-package struct OpenRemnant: Sendable {
-    package let manifest: RemnantManifest
-    /// Those that the node had when it wrote the remnant, by number.
-    package let epochKeys: [UInt32: SharedSecret]
-    private let folder: String
-    private let cipher: BackupCipher
-
-    fileprivate init(in folder: String, keys: [UInt32: SharedSecret]) throws {
-        var keys = keys
-        guard let chunkKey = keys.removeValue(forKey: RemnantStore.chunkKeyNumber) else {
-            throw BackupError("its keys are missing")
-        }
-        guard let file = try SecretFile.read("\(folder)/\(RemnantStore.manifestName)", limit: ManifestFile.sizeLimit)
-        else { throw BackupError("its manifest is missing") }
-        self.folder = folder
-        epochKeys = keys
-        cipher = BackupCipher(epochKey: chunkKey)
-        manifest = try RemnantManifest(file: file, authenticatedBy: cipher)
-    }
-
-    /// Reads one of the manifest's chunks from the disk.
-    package func plaintext(ofChunk name: String) throws -> [UInt8] {
-        guard let chunk = try SecretFile.read("\(folder)/\(name)", limit: BackupCipher.chunkLimit),
-            BackupCipher.name(of: chunk) == name
-        else { throw BackupError("chunk \(name) is missing or damaged") }
-        return try cipher.open(chunk)
     }
 }

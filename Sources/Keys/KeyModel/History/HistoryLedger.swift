@@ -4,6 +4,7 @@ package struct HistoryLedger: Hashable, Sendable {
     package static let maximumBranches = 2048
     package static let maximumPendingSteps = 4096
     package static let maximumWarnings = 256
+    package static let maximumReplacedMarks = 256
 
     /// In the order in which the placement heard of them. A remnant stays until it is erased.
     package var sources: [MergeSource] = []
@@ -16,6 +17,8 @@ package struct HistoryLedger: Hashable, Sendable {
     /// Count all warnings, and those that were acknowledged.
     package var raised: UInt64 = 0
     package var acknowledged: UInt64 = 0
+    /// The last marks of the rows that this group has given up for a restore. A replica that lags may still have them.
+    package var replacedMarks: [Trail.Mark] = []
 
     package init() {}
 
@@ -111,6 +114,11 @@ package struct KnownHistory: Hashable, Sendable {
             let standing = standing(of: source.name, endingAt: source.end)
             return standing == .source || standing == .unknown && source.state == .partlyMerged
         }
+    }
+
+    /// Whether a replica of this group that ends there has writes which the group never had.
+    package func excludesReplica(endingAt end: TrailPlace?) -> Bool {
+        trail.contains(end) == .no && Trail(marks: ledger.replacedMarks).contains(end) != .yes
     }
 
     /// Whether the write is lost. A merge of its source does not change that.

@@ -18,6 +18,10 @@ extension KeyStateMachine {
     /// From now on the rows come from this trail, which is that of a backup or an empty one.
     static func takeOver<Table: KeyTable>(_ trail: Trail, in table: inout Table) {
         guard let head = table.trailHead() else { return }
+        let replaced = table.trail().marks
+        changeLedger(in: &table) {
+            $0.replacedMarks = ($0.replacedMarks + replaced).suffix(HistoryLedger.maximumReplacedMarks)
+        }
         table.setEarlierMarks(trail.suffix(Trail.capacity))
         table.setTrailHead(TrailHead(term: head.term, mark: head.mark))
     }

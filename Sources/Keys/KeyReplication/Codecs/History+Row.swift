@@ -145,6 +145,7 @@ extension HistoryLedger: StoredRow {
         warnings = proto.warnings
         raised = proto.raised
         acknowledged = proto.acknowledged
+        replacedMarks = try proto.replacedMarks.map(Trail.Mark.init(_:))
     }
 
     package var proto: ProtoLedgerRow {
@@ -155,6 +156,7 @@ extension HistoryLedger: StoredRow {
         row.warnings = warnings
         row.raised = raised
         row.acknowledged = acknowledged
+        row.replacedMarks = replacedMarks.map(\.proto)
         return row
     }
 }

@@ -206,6 +206,8 @@ package nonisolated struct ProtoLedgerRow: Sendable {
 
   package var acknowledged: UInt64 = 0
 
+  package var replacedMarks: [ProtoMarkRow] = []
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -646,7 +648,7 @@ nonisolated extension ProtoLostWriteRow: SwiftProtobuf.Message, SwiftProtobuf._M
 
 nonisolated extension ProtoLedgerRow: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".LedgerRow"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}sources\0\u{1}branches\0\u{3}pending_steps\0\u{1}warnings\0\u{1}raised\0\u{1}acknowledged\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}sources\0\u{1}branches\0\u{3}pending_steps\0\u{1}warnings\0\u{1}raised\0\u{1}acknowledged\0\u{4}\u{4}replaced_marks\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -660,6 +662,7 @@ nonisolated extension ProtoLedgerRow: SwiftProtobuf.Message, SwiftProtobuf._Mess
       case 4: try { try decoder.decodeRepeatedStringField(value: &self.warnings) }()
       case 5: try { try decoder.decodeSingularUInt64Field(value: &self.raised) }()
       case 6: try { try decoder.decodeSingularUInt64Field(value: &self.acknowledged) }()
+      case 10: try { try decoder.decodeRepeatedMessageField(value: &self.replacedMarks) }()
       default: break
       }
     }
@@ -684,6 +687,9 @@ nonisolated extension ProtoLedgerRow: SwiftProtobuf.Message, SwiftProtobuf._Mess
     if self.acknowledged != 0 {
       try visitor.visitSingularUInt64Field(value: self.acknowledged, fieldNumber: 6)
     }
+    if !self.replacedMarks.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.replacedMarks, fieldNumber: 10)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -694,6 +700,7 @@ nonisolated extension ProtoLedgerRow: SwiftProtobuf.Message, SwiftProtobuf._Mess
     if lhs.warnings != rhs.warnings {return false}
     if lhs.raised != rhs.raised {return false}
     if lhs.acknowledged != rhs.acknowledged {return false}
+    if lhs.replacedMarks != rhs.replacedMarks {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

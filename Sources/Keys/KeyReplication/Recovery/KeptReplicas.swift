@@ -16,7 +16,10 @@ extension DirectoryGroup {
 
     /// Whether this group's leader can tell the node to remove its kept replica. A group that was never reassigned or
     /// recovered was created after that replica, and no recovery has compared the log of a node that is not involved.
-    package func maySupersedeReplica(of node: UInt16) -> Bool { (version > 1 || founder != nil) && involves(node) }
+    /// From the directory's feature level `markedHistories` on that does not matter, because the remnant can be merged.
+    package func maySupersedeReplica(of node: UInt16, at level: UInt32 = FeatureLevel.first) -> Bool {
+        level >= FeatureLevel.markedHistories || (version > 1 || founder != nil) && involves(node)
+    }
 
     /// The replicas among which a node with a kept replica looks for the leader.
     package func possibleLeaders(beside own: ReplicaID) -> [ReplicaID] {
@@ -27,8 +30,10 @@ extension DirectoryGroup {
 extension LogReport {
     /// Whether this leader's history may take the place of a kept log. Holders that missed a recovery can form a
     /// majority again once the directory has forgotten it. They go on below that recovery's term, and lack the keys
-    /// that were made since.
-    package func supersedes(_ kept: LogPosition) -> Bool { kept.term <= term }
+    /// that were made since. From feature level `markedHistories` on a merge gives them those.
+    package func supersedes(_ kept: LogPosition, at level: UInt32 = FeatureLevel.first) -> Bool {
+        kept.term <= term || level >= FeatureLevel.markedHistories
+    }
 }
 
 extension DirectoryState {

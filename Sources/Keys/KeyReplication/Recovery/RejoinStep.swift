@@ -2,6 +2,35 @@ package import Cluster
 package import KeyModel
 import Raft
 
+/// The disk on which a fenced node says that it runs.
+package struct FencedDisk: Hashable, Sendable {
+    package var incarnation: UInt16
+    package var store: [UInt8]
+    /// Zero below feature level `safeRestores`.
+    package var firstLineage: UInt64
+
+    package init(incarnation: UInt16, store: [UInt8], firstLineage: UInt64) {
+        self.incarnation = incarnation
+        self.store = store
+        self.firstLineage = firstLineage
+    }
+
+    /// Refuses a disk of another setup of the federation. A recovery can lose the entry that gave the first lineage,
+    /// so a store that is known is no stranger.
+    package func check(of node: DirectoryNode, in cluster: ClusterRecord?, among disks: KnownDisks) throws(KMSError) {
+        guard store.count == 16, incarnation > 0 else {
+            throw KMSError(.invalidRequest, "a fenced disk has an incarnation above 0, and a store ID of 16 bytes")
+        }
+        let lineages = [firstLineage, cluster?.firstLineage ?? 0]
+        let isStranger = !lineages.contains(0) && lineages[0] != lineages[1] && !disks.former.contains(store)
+        guard store != node.storeID, isStranger || cluster?.lostStores.contains(store) == true else { return }
+        throw KMSError(
+            reason: .diskUnknown,
+            "node \(node.name) has a disk from another setup of the federation: start it on an empty disk, and name "
+                + "the old one with --salvage")
+    }
+}
+
 /// What one node has seen of another node's disks.
 package struct KnownDisks: Hashable, Sendable {
     /// The disk of an abandoned lineage on which the other node runs. The directory may never have heard of it.
@@ -10,6 +39,8 @@ package struct KnownDisks: Hashable, Sendable {
     package var former: [[UInt8]]
     /// The store with which it last asked to connect.
     package var presented: [UInt8]?
+    /// What it says itself. That outweighs all that was seen, since this node may have met it on another disk only.
+    package var fenced: FencedDisk?
 
     package init(abandoned: RejoinOffer? = nil, former: [[UInt8]] = [], presented: [UInt8]? = nil) {
         self.abandoned = abandoned
@@ -58,7 +89,12 @@ package enum RejoinStep: Hashable, Sendable {
                     + "disk can rejoin")
         }
         let steps: [RejoinStep]
-        if keepingStores {
+        if keepingStores, let disk = disks.fenced {
+            // A disk takes only an offer above its own incarnation.
+            let passed = max(0, Int(disk.incarnation) - Int(node.incarnation))
+            let stands = node.isOffered && node.storeID == disk.store && node.incarnation > disk.incarnation
+            steps = stands ? [] : Array(repeating: .offerEmptyDisk, count: passed) + [.offerStore(disk.store)]
+        } else if keepingStores {
             let store = try fencedStore(of: node, among: disks, seenBy: judge)
             let passed = Array(repeating: RejoinStep.offerEmptyDisk, count: incarnationsToPass(of: node, disks))
             steps = passed.isEmpty && node.isOffered && node.storeID == store ? [] : passed + [.offerStore(store)]

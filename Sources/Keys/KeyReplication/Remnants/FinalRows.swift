@@ -1,5 +1,5 @@
 import Cluster
-import KeyModel
+package import KeyModel
 package import Raft
 package import Storage
 
@@ -35,6 +35,8 @@ package struct FinalRows: Sendable {
     package let image: KeyImage
     /// The rows as a backup has them.
     package let runs: BackupRuns
+    /// Nil if the rows are no source by their marks: see `KeyView.endAsSource`.
+    package let trailAsSource: Trail?
 
     /// Applies the log's tail to a copy of the rows, which takes seconds for a large group. `replica` must be new.
     /// Throws if a row or an entry cannot be read.
@@ -55,6 +57,7 @@ package struct FinalRows: Sendable {
         replica.didCommit(changes, at: state.tail.last?.position ?? state.applied)
         if let damage = replica.view.damage { throw CodecError(damage) }
         image = replica.view.image()
+        trailAsSource = replica.view.endAsSource == nil ? nil : image.history.trail
         let earlier = try state.snapshot.flatMap { [image] in image.hasStoredBodies ? try SnapshotBodySource($0) : nil }
         runs = BackupRuns(of: image, issued: image, bodies: FinalBodies(changes, over: earlier))
     }

@@ -2,7 +2,8 @@ package import KeyModel
 
 /// A version of a key or a secret whose material some rows have. If they are erased, nobody can make it again.
 package enum HeldVersion: Hashable, Sendable {
-    /// `digest` is that of the material, and empty if the rows' keeper cannot open it.
+    /// The number is the one that it was made as. `digest` is that of the material, and empty if the rows' keeper
+    /// cannot open it.
     case key(KeyID, KeyVersionNumber, createdAt: Int64, digest: [UInt8])
     /// `value` is random, so no two histories give it to different values.
     case secret(ResourceID, secret: SecretID, number: UInt64, value: SecretID, writtenAt: Int64)
@@ -16,7 +17,9 @@ package enum HeldVersion: Hashable, Sendable {
     static func all(of key: Key, under tenant: Tenant?, digest: Digest) -> [HeldVersion] {
         guard key.origin == nil else { return [] }
         return key.versions.filter { $0.wrapped != nil }.map { version in
-            .key(key.id, version.number, createdAt: version.createdAt, digest: digest(version, key, tenant) ?? [])
+            .key(
+                key.id, version.originalNumber, createdAt: version.createdAt, digest: digest(version, key, tenant) ?? []
+            )
         }
     }
 
@@ -73,12 +76,15 @@ extension KeyView {
     package func knowledge(of version: HeldVersion, digest: HeldVersion.Digest) -> VersionKnowledge {
         switch version {
         case .key(let id, let number, let createdAt, let theirs):
-            guard let key = key(id)?.key, let own = key.version(number) else { return .lacking }
-            let hasSameDate = own.createdAt == createdAt
-            if own.state == .destroyed { return hasSameDate ? .known : .lacking }
-            guard let ours = digest(own, key, tenant(key.tenant)) else { return .lacking }
-            let isSame = theirs.isEmpty ? hasSameDate : ours == theirs
-            return isSame ? .known : .lacking
+            guard let key = key(id)?.key else { return .lacking }
+            let isKnown = key.versions.contains { own in
+                guard own.originalNumber == number else { return false }
+                let hasSameDate = own.createdAt == createdAt
+                if own.state == .destroyed { return hasSameDate }
+                guard let ours = digest(own, key, tenant(key.tenant)) else { return false }
+                return theirs.isEmpty ? hasSameDate : ours == theirs
+            }
+            return isKnown ? .known : .lacking
         case .secret(let id, let secretID, let number, let value, _):
             guard let secret = resource(id).flatMap({ Secret(body: $0.body) }), secret.id == secretID else {
                 return .lackingOrDeleted

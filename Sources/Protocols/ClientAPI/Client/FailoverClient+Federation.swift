@@ -102,13 +102,28 @@ extension FailoverClient {
             FederationMethod.drainNode, request, route: .node(node), mayHedge: false, timeout: timeout)
     }
 
-    /// Readmits a node that lost its disk under its next incarnation.
+    /// Asks a node that has a diverged replica to fence itself. It can then rejoin with its stores.
+    @discardableResult
+    package func fenceNode(_ node: String, timeout: TimeAmount? = nil) async throws(ClientError)
+        -> Claviger_V1_ChangeResponse
+    {
+        var request = Claviger_V1_FenceNodeRequest()
+        request.node = node
+        request.idempotencyKey = Data(Self.newIdempotencyKey())
+        return try await send(
+            FederationMethod.fenceNode, request, route: .node(node), mayHedge: false, timeout: timeout)
+    }
+
+    /// Readmits a node under its next incarnation. With `keepingStores` the node is first asked which disk it has.
     package func rejoinNode(_ node: String, keepingStores: Bool = false, timeout: TimeAmount? = nil)
         async throws(ClientError)
         -> Claviger_V1_ChangeResponse
     {
         var request = Claviger_V1_RejoinNodeRequest()
         request.keepStores = keepingStores
+        if keepingStores, let status = try? await probeStatus(node: node, timeout: .seconds(3)), status.hasFencedDisk {
+            request.fencedDisk = status.fencedDisk
+        }
         request.node = node
         request.idempotencyKey = Data(Self.newIdempotencyKey())
         return try await send(FederationMethod.rejoinNode, request, route: .anywhere, mayHedge: false, timeout: timeout)

@@ -48,11 +48,12 @@ package enum FederationMethod {
     package static let transferLeadership = "/claviger.v1.FederationService/TransferLeadership"
     package static let drainNode = "/claviger.v1.FederationService/DrainNode"
     package static let rejoinNode = "/claviger.v1.FederationService/RejoinNode"
+    package static let fenceNode = "/claviger.v1.FederationService/FenceNode"
     package static let isolateNode = "/claviger.v1.FederationService/IsolateNode"
     package static let upgradeCluster = "/claviger.v1.FederationService/UpgradeCluster"
 
     package static let all = [
         describe, applyTopology, inventory, nodeStatus, transferLeadership, drainNode, rejoinNode,
-        isolateNode, upgradeCluster, removeNode,
+        isolateNode, upgradeCluster, removeNode, fenceNode,
     ]
 }

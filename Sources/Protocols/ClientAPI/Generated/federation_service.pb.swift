@@ -860,6 +860,16 @@ package nonisolated struct Claviger_V1_NodeStatusResponse: @unchecked Sendable {
     set {_uniqueStorage()._remnants = newValue}
   }
 
+  /// Absent unless the node is fenced, and before version 0.4.
+  package var fencedDisk: Claviger_V1_FencedDisk {
+    get {_storage._fencedDisk ?? Claviger_V1_FencedDisk()}
+    set {_uniqueStorage()._fencedDisk = newValue}
+  }
+  /// Returns true if `fencedDisk` has been explicitly set.
+  package var hasFencedDisk: Bool {_storage._fencedDisk != nil}
+  /// Clears the value of `fencedDisk`. Subsequent reads from it will return its default value.
+  package mutating func clearFencedDisk() {_uniqueStorage()._fencedDisk = nil}
+
   /// The federation as the node knew it when it was fenced.
   package var lastFederation: Claviger_V1_DescribeFederationResponse {
     get {_storage._lastFederation ?? Claviger_V1_DescribeFederationResponse()}
@@ -929,6 +939,50 @@ package nonisolated struct Claviger_V1_RejoinNodeRequest: Sendable {
   /// A fenced node comes back with its disk. Each of its replicas stays stopped until a recovery continues it, and is
   /// removed where the placement works without it.
   package var keepStores: Bool = false
+
+  /// With keep_stores: as the node's own status has it. Without it the called node goes by the disks that it has seen.
+  package var fencedDisk: Claviger_V1_FencedDisk {
+    get {_fencedDisk ?? Claviger_V1_FencedDisk()}
+    set {_fencedDisk = newValue}
+  }
+  /// Returns true if `fencedDisk` has been explicitly set.
+  package var hasFencedDisk: Bool {self._fencedDisk != nil}
+  /// Clears the value of `fencedDisk`. Subsequent reads from it will return its default value.
+  package mutating func clearFencedDisk() {self._fencedDisk = nil}
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _fencedDisk: Claviger_V1_FencedDisk? = nil
+}
+
+/// The disk on which a fenced node runs.
+package nonisolated struct Claviger_V1_FencedDisk: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var incarnation: UInt32 = 0
+
+  package var store: Data = Data()
+
+  /// Tells the setups of a federation apart. Zero below feature level 5.
+  package var firstLineage: UInt64 = 0
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+}
+
+package nonisolated struct Claviger_V1_FenceNodeRequest: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var node: String = String()
+
+  package var idempotencyKey: Data = Data()
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -2230,7 +2284,7 @@ nonisolated extension Claviger_V1_HealthSeal: SwiftProtobuf.Message, SwiftProtob
 
 nonisolated extension Claviger_V1_NodeStatusResponse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".NodeStatusResponse"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}node\0\u{1}region\0\u{1}version\0\u{3}is_sealed\0\u{3}is_draining\0\u{1}started\0\u{1}groups\0\u{3}isolated_seconds\0\u{3}highest_feature_level\0\u{3}certificate_ends\0\u{1}fence\0\u{2}\u{9}incarnation\0\u{1}health\0\u{1}remnants\0\u{3}last_federation\0\u{2}%host\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}node\0\u{1}region\0\u{1}version\0\u{3}is_sealed\0\u{3}is_draining\0\u{1}started\0\u{1}groups\0\u{3}isolated_seconds\0\u{3}highest_feature_level\0\u{3}certificate_ends\0\u{1}fence\0\u{2}\u{9}incarnation\0\u{1}health\0\u{1}remnants\0\u{3}last_federation\0\u{4}\u{7}fenced_disk\0\u{2}\u{1e}host\0")
 
   fileprivate class _StorageClass {
     var _node: String = String()
@@ -2247,6 +2301,7 @@ nonisolated extension Claviger_V1_NodeStatusResponse: SwiftProtobuf.Message, Swi
     var _incarnation: UInt32 = 0
     var _health: Claviger_V1_HealthReport? = nil
     var _remnants: [Claviger_V1_RemnantStatus] = []
+    var _fencedDisk: Claviger_V1_FencedDisk? = nil
     var _lastFederation: Claviger_V1_DescribeFederationResponse? = nil
     var _host: Claviger_V1_Host? = nil
 
@@ -2273,6 +2328,7 @@ nonisolated extension Claviger_V1_NodeStatusResponse: SwiftProtobuf.Message, Swi
       _incarnation = source._incarnation
       _health = source._health
       _remnants = source._remnants
+      _fencedDisk = source._fencedDisk
       _lastFederation = source._lastFederation
       _host = source._host
     }
@@ -2308,6 +2364,7 @@ nonisolated extension Claviger_V1_NodeStatusResponse: SwiftProtobuf.Message, Swi
         case 21: try { try decoder.decodeSingularMessageField(value: &_storage._health) }()
         case 22: try { try decoder.decodeRepeatedMessageField(value: &_storage._remnants) }()
         case 23: try { try decoder.decodeSingularMessageField(value: &_storage._lastFederation) }()
+        case 30: try { try decoder.decodeSingularMessageField(value: &_storage._fencedDisk) }()
         case 60: try { try decoder.decodeSingularMessageField(value: &_storage._host) }()
         default: break
         }
@@ -2366,6 +2423,9 @@ nonisolated extension Claviger_V1_NodeStatusResponse: SwiftProtobuf.Message, Swi
       try { if let v = _storage._lastFederation {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 23)
       } }()
+      try { if let v = _storage._fencedDisk {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 30)
+      } }()
       try { if let v = _storage._host {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 60)
       } }()
@@ -2392,6 +2452,7 @@ nonisolated extension Claviger_V1_NodeStatusResponse: SwiftProtobuf.Message, Swi
         if _storage._incarnation != rhs_storage._incarnation {return false}
         if _storage._health != rhs_storage._health {return false}
         if _storage._remnants != rhs_storage._remnants {return false}
+        if _storage._fencedDisk != rhs_storage._fencedDisk {return false}
         if _storage._lastFederation != rhs_storage._lastFederation {return false}
         if _storage._host != rhs_storage._host {return false}
         return true
@@ -2480,7 +2541,7 @@ nonisolated extension Claviger_V1_DrainNodeRequest: SwiftProtobuf.Message, Swift
 
 nonisolated extension Claviger_V1_RejoinNodeRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".RejoinNodeRequest"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}node\0\u{3}idempotency_key\0\u{3}keep_stores\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}node\0\u{3}idempotency_key\0\u{3}keep_stores\0\u{3}fenced_disk\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2491,6 +2552,94 @@ nonisolated extension Claviger_V1_RejoinNodeRequest: SwiftProtobuf.Message, Swif
       case 1: try { try decoder.decodeSingularStringField(value: &self.node) }()
       case 2: try { try decoder.decodeSingularBytesField(value: &self.idempotencyKey) }()
       case 3: try { try decoder.decodeSingularBoolField(value: &self.keepStores) }()
+      case 4: try { try decoder.decodeSingularMessageField(value: &self._fencedDisk) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if !self.node.isEmpty {
+      try visitor.visitSingularStringField(value: self.node, fieldNumber: 1)
+    }
+    if !self.idempotencyKey.isEmpty {
+      try visitor.visitSingularBytesField(value: self.idempotencyKey, fieldNumber: 2)
+    }
+    if self.keepStores != false {
+      try visitor.visitSingularBoolField(value: self.keepStores, fieldNumber: 3)
+    }
+    try { if let v = self._fencedDisk {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 4)
+    } }()
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Claviger_V1_RejoinNodeRequest, rhs: Claviger_V1_RejoinNodeRequest) -> Bool {
+    if lhs.node != rhs.node {return false}
+    if lhs.idempotencyKey != rhs.idempotencyKey {return false}
+    if lhs.keepStores != rhs.keepStores {return false}
+    if lhs._fencedDisk != rhs._fencedDisk {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Claviger_V1_FencedDisk: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".FencedDisk"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}incarnation\0\u{1}store\0\u{3}first_lineage\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularUInt32Field(value: &self.incarnation) }()
+      case 2: try { try decoder.decodeSingularBytesField(value: &self.store) }()
+      case 3: try { try decoder.decodeSingularUInt64Field(value: &self.firstLineage) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if self.incarnation != 0 {
+      try visitor.visitSingularUInt32Field(value: self.incarnation, fieldNumber: 1)
+    }
+    if !self.store.isEmpty {
+      try visitor.visitSingularBytesField(value: self.store, fieldNumber: 2)
+    }
+    if self.firstLineage != 0 {
+      try visitor.visitSingularUInt64Field(value: self.firstLineage, fieldNumber: 3)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Claviger_V1_FencedDisk, rhs: Claviger_V1_FencedDisk) -> Bool {
+    if lhs.incarnation != rhs.incarnation {return false}
+    if lhs.store != rhs.store {return false}
+    if lhs.firstLineage != rhs.firstLineage {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Claviger_V1_FenceNodeRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".FenceNodeRequest"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}node\0\u{3}idempotency_key\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.node) }()
+      case 2: try { try decoder.decodeSingularBytesField(value: &self.idempotencyKey) }()
       default: break
       }
     }
@@ -2503,16 +2652,12 @@ nonisolated extension Claviger_V1_RejoinNodeRequest: SwiftProtobuf.Message, Swif
     if !self.idempotencyKey.isEmpty {
       try visitor.visitSingularBytesField(value: self.idempotencyKey, fieldNumber: 2)
     }
-    if self.keepStores != false {
-      try visitor.visitSingularBoolField(value: self.keepStores, fieldNumber: 3)
-    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  package static func ==(lhs: Claviger_V1_RejoinNodeRequest, rhs: Claviger_V1_RejoinNodeRequest) -> Bool {
+  package static func ==(lhs: Claviger_V1_FenceNodeRequest, rhs: Claviger_V1_FenceNodeRequest) -> Bool {
     if lhs.node != rhs.node {return false}
     if lhs.idempotencyKey != rhs.idempotencyKey {return false}
-    if lhs.keepStores != rhs.keepStores {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

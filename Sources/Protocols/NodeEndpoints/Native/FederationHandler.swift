@@ -1,9 +1,11 @@
 import Addressing
 import Bytes
-import ClientAPI
+package import ClientAPI
 package import FederationOperations
 package import Files
+import FoundationEssentials
 package import KeyModel
+import KeyReplication
 package import NIOCore
 import PolicyText
 package import ServiceCore
@@ -22,6 +24,7 @@ package struct FederationHandler: NativeHandler {
         case transferLeadership = "TransferLeadership"
         case drainNode = "DrainNode"
         case rejoinNode = "RejoinNode"
+        case fenceNode = "FenceNode"
         case isolateNode = "IsolateNode"
         case upgradeCluster = "UpgradeCluster"
     }
@@ -40,13 +43,15 @@ package struct FederationHandler: NativeHandler {
     private let certificateEnds: @Sendable () -> Int64
     private let host: @Sendable () -> HostState
     private let health: Reporter
+    private let remnants: @Sendable () async -> [Claviger_V1_RemnantStatus]
 
     /// - Parameter certificateEnds: when the node's certificate runs out, in milliseconds since 1970.
     package init(
         federation: FederationService, version: String, startedAt: Int64,
         isDraining: @escaping @Sendable () -> Bool, certificateEnds: @escaping @Sendable () -> Int64 = { 0 },
         host: @escaping @Sendable () -> HostState = { HostState() },
-        health: @escaping Reporter = { _, _, _ in nil }
+        health: @escaping Reporter = { _, _, _ in nil },
+        remnants: @escaping @Sendable () async -> [Claviger_V1_RemnantStatus] = { [] }
     ) {
         self.federation = federation
 
@@ -56,6 +61,7 @@ package struct FederationHandler: NativeHandler {
         self.certificateEnds = certificateEnds
         self.host = host
         self.health = health
+        self.remnants = remnants
     }
 
     package func exemptions(of method: String) -> ServedOperation.Exemptions {
@@ -101,13 +107,11 @@ package struct FederationHandler: NativeHandler {
             let request: Claviger_V1_DrainNodeRequest = try decode(call)
             try await federation.drain(request.node, in: call.context())
             return try encode(Claviger_V1_ChangeResponse())
-        case .rejoinNode:
-            let request: Claviger_V1_RejoinNodeRequest = try decode(call)
-            var reply = Claviger_V1_ChangeResponse()
-            reply.notes = [
-                try await federation.rejoin(request.node, keepingStores: request.keepStores, in: call.context())
-            ]
-            return try encode(reply)
+        case .rejoinNode: return try encode(await rejoin(call))
+        case .fenceNode:
+            let request: Claviger_V1_FenceNodeRequest = try decode(call)
+            try await federation.fence(request.node, in: call.context())
+            return try encode(Claviger_V1_ChangeResponse())
         case .isolateNode:
             let request: Claviger_V1_IsolateNodeRequest = try decode(call)
             try await federation.isolate(request.node, seconds: request.seconds, in: call.context())
@@ -170,6 +174,16 @@ package struct FederationHandler: NativeHandler {
             return message
         }
         if withGroups { reply.groups = groups.map(\.message) }
+        return reply
+    }
+
+    private func rejoin(_ call: UnaryCall) async throws(KMSError) -> Claviger_V1_ChangeResponse {
+        let request: Claviger_V1_RejoinNodeRequest = try decode(call)
+        let disk = request.keepStores && request.hasFencedDisk ? FencedDisk(request.fencedDisk) : nil
+        var reply = Claviger_V1_ChangeResponse()
+        reply.notes = [
+            try await federation.rejoin(request.node, keepingStores: request.keepStores, on: disk, in: call.context())
+        ]
         return reply
     }
 
@@ -238,6 +252,8 @@ package struct FederationHandler: NativeHandler {
         reply.certificateEnds = certificateEnds()
         reply.host = Claviger_V1_Host(host())
         reply.incarnation = UInt32(federation.incarnation)
+        if let disk = federation.fencedDisk { reply.fencedDisk = disk.message }
+        reply.remnants = await remnants()
         let groups = await federation.groups()
         reply.groups = groups.map { group in
             var message = group.message
@@ -281,6 +297,22 @@ extension Claviger_V1_DescribeFederationResponse {
     }
 }
 
+extension FencedDisk {
+    fileprivate init(_ message: Claviger_V1_FencedDisk) {
+        self.init(
+            incarnation: UInt16(clamping: message.incarnation), store: Array(message.store),
+            firstLineage: message.firstLineage)
+    }
+
+    fileprivate var message: Claviger_V1_FencedDisk {
+        var message = Claviger_V1_FencedDisk()
+        message.incarnation = UInt32(incarnation)
+        message.store = Data(store)
+        message.firstLineage = firstLineage
+        return message
+    }
+}
+
 extension TopologySteps {
     fileprivate var message: Claviger_V1_ApplyTopologyResponse {
         var message = Claviger_V1_ApplyTopologyResponse()
@@ -312,6 +344,7 @@ extension GroupCondition {
         message.featureLevel = featureLevel
         message.stopped = stopped ?? ""
         message.isFenced = isFenced
+        message.hasDiverged_p = hasDiverged
         message.lastTerm = lastTerm
         message.lastIndex = lastIndex
         message.forgottenPlacement = forgottenPlacement

@@ -93,7 +93,7 @@ private enum RecordedMethod {
         "BeginRestore": .restoreBackup, "StartRestore": .restoreBackup, "StartPartialRestore": .restoreBackup,
         "WriteChunk": .restoreBackup, "WritePartialChunk": .restoreBackup, "FinishRestore": .restoreBackup,
         "ApplyTopology": .applyTopology, "RemoveNode": .applyTopology, "TransferLeadership": .transferLeadership,
-        "DrainNode": .manageNodes, "RejoinNode": .manageNodes, "IsolateNode": .manageNodes,
+        "DrainNode": .manageNodes, "RejoinNode": .manageNodes, "FenceNode": .manageNodes, "IsolateNode": .manageNodes,
         "UpgradeCluster": .manageNodes, "Revoke": .manageNodes, "Unrevoke": .manageNodes,
         "RehearseRevocations": .manageNodes, "PrepareSilence": .manageNodes, "BeginSilence": .manageNodes,
         "EndSilence": .manageNodes, "SignDrillReport": .manageNodes,

@@ -79,6 +79,8 @@ package final class TrackedReplica: ReplicatedStateMachine {
         changed.stop()
     }
 
+    package func wouldLoseWrites(to table: any TableReader) -> Bool { replica.wouldLoseWrites(to: table) }
+
     package func makeLoader() -> (any TableLoader)? { replica.makeLoader() }
 
     package func didLoad(_ table: any TableReader, at position: LogPosition, readBy loader: any TableLoader) {

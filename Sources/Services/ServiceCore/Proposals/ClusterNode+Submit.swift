@@ -104,7 +104,7 @@ extension KMSError {
     package init(_ error: ClusterError, wasProposed: Bool) {
         self =
             switch error {
-            case .noSuchGroup, .halted, .quarantined, .fenced:
+            case .noSuchGroup, .halted, .quarantined, .diverged, .fenced:
                 KMSError(
                     wasProposed ? .outcomeUnknown : .noLeader, "this node does not serve the group now", cause: error)
             case .outcomeUnknown: KMSError(.outcomeUnknown, "the outcome of the write is not known", cause: error)

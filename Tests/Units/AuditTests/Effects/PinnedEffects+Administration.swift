@@ -155,6 +155,7 @@ extension PinnedEffects {
         Pin("manageNodes", "feature level 4 to 5", .federation(.upgraded(from: 4, to: 5))),
         Pin("transferLeadership", "group 2 to any other voter", .federation(.leadershipTransferred(group: 2, to: nil))),
         Pin("transferLeadership", "group 2 to node a", .federation(.leadershipTransferred(group: 2, to: "a"))),
+        Pin("manageNodes", "node a fences itself", .federation(.fencedByOrder(node: "a"))),
         Pin("manageNodes", "node a drains", .federation(.draining(node: "a"))),
         Pin("manageNodes", "out of service for 5 s", .federation(.isolated(seconds: 5))),
         Pin("manageNodes", "back in service", .federation(.backInService)),

@@ -13,6 +13,7 @@ package enum FederationEffect: Hashable, Sendable {
     /// Nil leaves the choice to the group.
     case leadershipTransferred(group: UInt64, to: String?)
     case draining(node: String)
+    case fencedByOrder(node: String)
     case isolated(seconds: UInt32)
     case backInService
     case revoked(subject: String)
@@ -43,6 +44,7 @@ extension FederationEffect: EffectArea {
         case .leadershipTransferred(let group, let node):
             "group \(group) to \(node.map { "node \($0)" } ?? "any other voter")"
         case .draining(let node): "node \(node) drains"
+        case .fencedByOrder(let node): "node \(node) fences itself"
         case .isolated(let seconds): "out of service for \(seconds) s"
         case .backInService: "back in service"
         case .revoked(let subject): "revoke \(subject)"
@@ -73,6 +75,7 @@ extension FederationEffect: EffectArea {
         Form("feature level # to #") { .upgraded(from: $0.number(0), to: $0.number(1)) },
         Form("group # to any other voter") { .leadershipTransferred(group: $0.number(0), to: nil) },
         Form("group # to node %") { .leadershipTransferred(group: $0.number(0), to: $0[1]) },
+        Form("node % fences itself") { .fencedByOrder(node: $0[0]) },
         Form("node % drains") { .draining(node: $0[0]) },
         Form("out of service for # s") { .isolated(seconds: $0.number(0)) },
         Form("revoke %") { .revoked(subject: $0[0]) },

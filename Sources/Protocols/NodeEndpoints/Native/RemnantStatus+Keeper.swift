@@ -1,0 +1,46 @@
+import Backup
+package import ClientAPI
+import FoundationEssentials
+import HistoryMessages
+import KeyModel
+import KeyReplication
+package import RemnantOperations
+
+extension Claviger_V1_RemnantStatus {
+    /// The node's remnants after a fresh review, unless that takes long, and the replicas that wait to become one.
+    package static func all(of keeper: RemnantKeeper) async -> [Self] {
+        await keeper.review(within: .milliseconds(500))
+        let unwritten = keeper.unwritten.map { placement in
+            var status = Self()
+            status.placement = placement.rawValue
+            status.standing = .unwritten
+            return status
+        }
+        // The health report fails if the folder cannot be listed.
+        return ((try? keeper.reports()) ?? []).map(Self.init) + unwritten
+    }
+
+    private init(_ report: RemnantReport) {
+        self.init()
+        placement = report.name.placement
+        id = report.name.id
+        standing =
+            switch report.standing {
+            case .notCompared: .notCompared
+            case .compared(.settled): .settled
+            case .compared(.source): .source
+            case .compared(.undecided): .unknown
+            case .compared(.partlyMerged): .partlyMerged
+            case .unreadable: .unreadable
+            }
+        digest = Data(report.digest)
+        isUnrelated = report.isUnrelated
+        keyVersions = UInt64(report.keyVersions)
+        secretVersions = UInt64(report.secretVersions)
+        guard let manifest = report.manifest else { return }
+        generation = manifest.generation
+        term = manifest.term
+        index = manifest.index
+        if let place = manifest.trail?.end { end = place.message }
+    }
+}
