@@ -62,6 +62,15 @@ package struct BackupPlace: Hashable, Sendable {
     /// Whether the other backup has no write that this one lacks.
     package func contains(_ other: BackupPlace) -> Bool { trail?.contains(other.trail?.end) == .yes }
 
+    /// Whether it has the survivor's last write, and more. A rank decides only where marks cannot.
+    package func isAhead(ofSurvivorAt rank: HistoryPosition, end: TrailPlace?) -> Bool {
+        switch trail?.contains(end) ?? .unknown {
+        case .yes: trail?.end != end
+        case .no: false
+        case .unknown: position > rank
+        }
+    }
+
     /// The last backup of each branch, the furthest first. Backups without marks count as one branch.
     package static func heads(of backups: [BackupPlace]) -> [BackupPlace] {
         var heads: [BackupPlace] = []
@@ -111,8 +120,7 @@ package struct BackupPlace: Hashable, Sendable {
         }
         source.isUnrelated = trail.map { !history.trail.isRelated(to: $0) } ?? false
         guard let survivor, source.state != .settled else { return source }
-        let containment = trail?.contains(survivor.end) ?? .unknown
-        source.isAheadOfSurvivor = containment == .unknown ? position > survivor.position : containment == .yes
+        source.isAheadOfSurvivor = isAhead(ofSurvivorAt: survivor.position, end: survivor.end)
         return source
     }
 }

@@ -183,7 +183,7 @@ extension Node {
         }
         return cluster.publishedStatuses.isEmpty
             ? "run `claviger node rejoin \(settings.node.name)`"
-            : "keep its disk and run `claviger doctor`, which explains how to prepare for `claviger node rejoin "
+            : "keep its disk and run `claviger recover`, which says what must come before `claviger node rejoin "
                 + "\(settings.node.name)`"
     }
 

@@ -84,7 +84,7 @@ package final class NodeCore: Sendable {
         if let runtime = placements[name] {
             guard runtime.status.isFenced else { return runtime }
             throw KMSError(
-                .stale, "the replica of placement \(name) at node \(node) is fenced: see `claviger placement recover`")
+                .stale, "the replica of placement \(name) at node \(node) is fenced: see `claviger recover`")
         }
         let state = directory.state
         let groups = state.groups(of: name)

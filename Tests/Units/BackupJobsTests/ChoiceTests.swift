@@ -93,21 +93,4 @@ struct StandingTests {
         #expect(BackupObstacle(to: new.summary, in: BackupCatalog([Self.present.summary])) == obstacle)
         #expect(BackupObstacle(to: new.summary, in: BackupCatalog([])) == nil)
     }
-
-    @Test(
-        "A recovery learns whether the backup has writes that its survivor lacks",
-        arguments: [
-            (LogEnd(generation: 0, term: 3, index: 50), .level, false),
-            (LogEnd(generation: 0, term: 3, index: 49), .ahead, false),
-            (LogEnd(generation: 0, term: 2, index: 99), .ahead, false),
-            (LogEnd(generation: 0, term: 1002, index: 40), .behind, false),
-            (LogEnd(generation: 0, term: 1003, index: 40), .behind, true),
-            (LogEnd(generation: 1, term: 1, index: 1), .behind, false),
-        ] as [(LogEnd, BackupComparison.Standing, Bool)])
-    func survivors(_ survivor: LogEnd, standing: BackupComparison.Standing, mayBeGivenUp: Bool) throws {
-        let location = try ObjectLocation(parsing: "file://elsewhere/backups")
-        let comparison = BackupComparison(Self.present.manifest, at: location, with: survivor, confirmed: 0)
-        #expect(comparison.standing == standing)
-        #expect(comparison.text.contains("so keep it") == mayBeGivenUp)
-    }
 }

@@ -34,7 +34,7 @@ struct AdoptCommand: AsyncParsableCommand {
 
     func run() async throws {
         let result = try await federation.use { try await adopt($0) }
-        let next = "adopted: `claviger doctor` shows whether the placement also needs `claviger placement recover`"
+        let next = "adopted: `claviger recover` does what else the placement needs"
         try federation.output.item(result, text: result.adopted ? next : "nothing was changed")
     }
 
@@ -83,8 +83,8 @@ struct AdoptCommand: AsyncParsableCommand {
         }
         guard !isFenced(best.node) else {
             throw CommandFailure(
-                "node \(best.node) has the most advanced replica, and is fenced: run `claviger node rejoin "
-                    + "\(best.node) --keep-stores` and retry this command")
+                "node \(best.node) has the most advanced replica, and is fenced: run `claviger recover`, or run "
+                    + "`claviger node rejoin \(best.node) --keep-stores` and retry this command")
         }
         return best
     }

@@ -3,6 +3,7 @@ import ArgumentParser
 import BackupJobs
 import ClientAPI
 import Files
+import HistoryMessages
 import KeyModel
 import NIOCore
 import ObjectStorage
@@ -15,7 +16,7 @@ struct PlacementRecoverCommand: AsyncParsableCommand {
         commandName: "recover", abstract: "Recovers a placement that has permanently lost the majority of its holders.",
         discussion:
             "Voters and non-voters that do not answer are fenced. A fenced node stops serving as soon as it learns of "
-            + "the recovery.")
+            + "the recovery. `claviger recover` takes this step and all others that a disaster requires.")
 
     private typealias Plan = Claviger_V1_RecoverResponse
 
@@ -33,7 +34,7 @@ struct PlacementRecoverCommand: AsyncParsableCommand {
         var warnings: [String] = []
         var placementsInNeed: [String] = []
         var returned: [String] = []
-        var newestBackup: BackupComparison?
+        var newestBackup: BackupVerdict?
         var recovered = false
     }
 
@@ -119,10 +120,9 @@ struct PlacementRecoverCommand: AsyncParsableCommand {
         result.placementsInNeed = plan.placementsInNeed
         result.returned = plan.returned
         if !directory {
-            let end = LogEnd(generation: plan.generation, term: best.lastTerm, index: best.lastIndex)
-            result.newestBackup = try await BackupComparison(
-                of: call.placement, in: client.describeFederation().clusterID, with: end,
-                confirmed: plan.confirmed, at: backups, known: plan.backupLocations)
+            result.newestBackup = try await BackupVerdict(
+                of: call.placement, in: client.describeFederation().clusterID, with: survivor(best, of: plan, client),
+                at: backups, known: plan.backupLocations)
         }
         if let request, !plan.request.isEmpty {
             try PrivateFile.write(plan.request, to: request, mode: 0o644, replacing: true)
@@ -138,6 +138,17 @@ struct PlacementRecoverCommand: AsyncParsableCommand {
         result.recovered = try await send(call, to: best.node, client).done
         if call.redo, result.recovered { try await PlacementOpening(client, call.placement, records).run() }
         return result
+    }
+
+    private func survivor(_ best: Plan.Survivor, of plan: Plan, _ client: FailoverClient) async
+        -> BackupVerdict.Survivor
+    {
+        // A caller who may not ask for the status gets a comparison by rank.
+        let replica = try? await client.nodeStatus(node: best.node).groups.first { $0.id == plan.group }
+        return BackupVerdict.Survivor(
+            position: HistoryPosition(generation: plan.generation, term: best.lastTerm, index: best.lastIndex),
+            end: replica.flatMap { TrailPlace($0.rows.end) }, isApplied: replica?.applied == best.lastIndex,
+            confirmed: plan.confirmed)
     }
 
     private func loss(
@@ -163,7 +174,8 @@ struct PlacementRecoverCommand: AsyncParsableCommand {
         let group = directory ? 1 : survey.placement(named: call.placement)?.group
         let forgotten = directory ? nil : survey.replicas(named: call.placement).first { $0.status.id != group }
         let adoption = forgotten.map {
-            "node \($0.node) has a replica that the directory has forgotten: see `claviger placement adopt`"
+            "node \($0.node) has a replica that the directory has forgotten: run `claviger recover`, or "
+                + "`claviger placement adopt`"
         }
         guard let group else { throw CommandFailure(adoption ?? "there is no placement '\(call.placement)'") }
         let replicas = survey.federation.nodes.compactMap { Replica(of: group, at: $0.name, in: survey) }
@@ -172,7 +184,7 @@ struct PlacementRecoverCommand: AsyncParsableCommand {
         let latest = replicas.filter { !$0.isNodeFenced }.max { $0.end < $1.end }
         guard let first = directory ? holders.first : latest?.node else {
             try refuse(for: replicas.max { $0.end < $1.end })
-            throw CommandFailure(adoption ?? "no node that answers has any of its data left: see `claviger restore`")
+            throw CommandFailure(adoption ?? "no node that answers has any of its data left: see `claviger recover`")
         }
         if !directory, let latest { try refuseEarlierHistory(than: latest, among: replicas) }
         let seen = try await send(call, to: first, client)
@@ -184,7 +196,7 @@ struct PlacementRecoverCommand: AsyncParsableCommand {
                 "node \(alive) is not lost: it answers this command, although the survivors cannot reach it")
         }
         if let best = plan.survivors.first, !directory {
-            let end = LogEnd(generation: 0, term: best.lastTerm, index: best.lastIndex)
+            let end = HistoryPosition(generation: 0, term: best.lastTerm, index: best.lastIndex)
             try refuse(for: replicas.filter { $0.isNodeFenced && $0.end > end }.max { $0.end < $1.end })
         }
         if !client.asksOthers {
@@ -199,8 +211,9 @@ struct PlacementRecoverCommand: AsyncParsableCommand {
         guard kept.isKept, !earlier.isEmpty else { return }
         throw CommandFailure(
             "node \(kept.node) keeps a later history than the one in service at \(earlier), and each may have keys "
-                + "that the other lacks. To continue the later one, back up the placement, stop \(earlier), and "
-                + "retry this command. To give it up, rejoin \(kept.node) with an empty disk")
+                + "that the other lacks. From feature level 6 on, `claviger recover` keeps the keys of both. To "
+                + "continue the later one, back up the placement, stop \(earlier), and retry this command. To give it "
+                + "up, rejoin \(kept.node) with an empty disk")
     }
 
     /// Throws if a fenced node has more of the group than any other.
@@ -208,8 +221,8 @@ struct PlacementRecoverCommand: AsyncParsableCommand {
         guard let fenced else { return }
         throw CommandFailure(
             "node \(fenced.node) is fenced, and has the most recent data, up to entry \(fenced.end.index) of term "
-                + "\(fenced.end.term): run `claviger node rejoin \(fenced.node) --keep-stores` and retry this command, "
-                + "or stop that node to give up its writes")
+                + "\(fenced.end.term): run `claviger recover`, or run `claviger node rejoin \(fenced.node) "
+                + "--keep-stores` and retry this command, or stop that node to give up its writes")
     }
 
     private func send(_ call: Claviger_V1_RecoverRequest, to node: String?, _ client: FailoverClient) async throws
@@ -245,7 +258,7 @@ struct PlacementRecoverCommand: AsyncParsableCommand {
         } else if !absent.isEmpty, fromFenced != nil {
             text += ": keep the disks of \(absent) until every placement is recovered"
         } else if !absent.isEmpty {
-            text += ": start \(absent) with empty disks, and set the old ones aside if they still exist"
+            text += ": start \(absent) with their disks or else with empty ones, and run `claviger recover`"
         }
         if hold, let name { text += "\nonly operators are served until `claviger placement open \(name.text)`" }
         return text
@@ -255,7 +268,7 @@ struct PlacementRecoverCommand: AsyncParsableCommand {
 /// What one node that answers has of a group.
 private struct Replica {
     let node: String
-    let end: LogEnd
+    let end: HistoryPosition
     let isNodeFenced: Bool
     /// Whether it has stopped and waits for a recovery.
     let isKept: Bool
@@ -268,7 +281,7 @@ private struct Replica {
             status.fence.isEmpty || NodeFacts.Standing.fenced(status.fence).mayReturnWithStores
         else { return nil }
         self.node = node
-        end = LogEnd(generation: 0, term: replica.lastTerm, index: replica.lastIndex)
+        end = HistoryPosition(generation: 0, term: replica.lastTerm, index: replica.lastIndex)
         isNodeFenced = !status.fence.isEmpty
         isKept = replica.isFenced
         isLed = replica.stopped.isEmpty && !replica.leader.isEmpty

@@ -11,7 +11,7 @@ import SwiftProtobuf
 /// `claviger approval sign`
 struct SignApproval: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "sign", abstract: "Shows the request of `placement recover` and signs it. Contacts no node.")
+        commandName: "sign", abstract: "Shows the request of a recovery and signs it. Contacts no node.")
 
     @OptionGroup var global: GlobalOptions
 

@@ -27,8 +27,8 @@ package enum CommandLineAdvice {
     /// What an operator does about a fenced node.
     package static func forFencedNode(_ node: String, canReturn: Bool) -> String {
         guard canReturn else { return "this disk cannot rejoin the federation: stop the node, and set the disk aside" }
-        return "`claviger doctor` says whether its stores are still needed; `claviger node rejoin \(node) "
-            + "--keep-stores` takes it back, and keeps a remnant of each replica that has lost"
+        return "keep its disk; `claviger recover` takes it back with the keys that only it has, and so does `claviger "
+            + "node rejoin \(node) --keep-stores` as a first step"
     }
 
     fileprivate static func text(for request: KMSError.PendingApproval) -> String {
@@ -63,22 +63,23 @@ package enum CommandLineAdvice {
                 + "approved first"
         case .placementNotEmpty:
             return ": add the missing keys with --key or --tenant. Such a restore keeps a key that was created again "
-                + "under an old name. If clients created such keys after a loss, stop the clients, set up the "
-                + "placement's holders empty again, and then restore"
+                + "under an old name. If clients created such keys after a loss, run `claviger recover` with --backups, "
+                + "which keeps both"
         case .restoreRunning(let placement): return ", or abandon it with `claviger restore \(placement) --abandon`"
         case .restoreUnfinished(let refusal, let canReplace):
             return suffix(for: refusal) + (canReplace ? "; to restore this backup instead, add --replace" : "")
         case .survivorExists(let placement, isBackupAhead: true):
-            return "; to prefer it, run `claviger placement recover \(placement) --hold`, then retry this command "
-                + "with --replace"
+            return "; to prefer it, run `claviger recover \(placement)` with --backups, or run `claviger placement "
+                + "recover \(placement) --hold`, then retry this command with --replace"
         case .backupRevokesCaller: return "; " + skipRevocation
         case .backupRevokesQuorum: return ", or " + skipRevocation
-        case .directoryWithoutQuorum: return ": run `claviger placement recover --directory` first"
+        case .directoryWithoutQuorum: return ": run `claviger placement recover --directory` first" + orRecover
         case .recoverySourceNotFenced: return ": omit --from-fenced"
-        case .placementForgotten(let placement): return ": run `claviger placement adopt \(placement)` first"
+        case .placementForgotten(let placement):
+            return ": run `claviger placement adopt \(placement)` first" + orRecover
         case .directoryHalted(let node):
             return ": stop it, run `claviger node rejoin \(node)` and `claviger node rejoin \(node) --keep-stores`, "
-                + "and start it"
+                + "and start it" + orRecover
         case .incarnationReused(let node):
             return ". Once the directory has a majority without it, stop it, run `claviger node rejoin \(node)` and "
                 + "`claviger node rejoin \(node) --keep-stores`, and start it"
@@ -89,6 +90,8 @@ package enum CommandLineAdvice {
         default: return ""
         }
     }
+
+    private static let orRecover = "; or run `claviger recover`, which takes all steps"
 
     private static let rejoinWithStores = ". A fenced node rejoins with `claviger node rejoin NODE --keep-stores`"
 
