@@ -22,6 +22,7 @@ if TYPE_CHECKING:
     from partner_site import PartnerSite
     from vault_site import Caller, VaultSite
 
+    from disaster_driver.scene import Scene
     from local_console import Browser, Console
 
 # The federations that exist at the moment. Their logs are added to the report of a failure.
@@ -36,13 +37,19 @@ def pytest_runtest_makereport():
     return report
 
 
-def start(programs: Programs, topology: Path, request: pytest.FixtureRequest, *, kmip: bool = False) -> Federation:
-    """Starts a federation that ends with the requesting fixture, even if the start fails."""
+def provide(programs: Programs, request: pytest.FixtureRequest) -> Federation:
+    """Returns a federation without nodes, which ends with the requesting fixture."""
     cleanup = ExitStack()
     request.addfinalizer(cleanup.close)
     federation = cleanup.enter_context(Federation(programs))
     FEDERATIONS.append(federation)
     cleanup.callback(FEDERATIONS.remove, federation)
+    return federation
+
+
+def start(programs: Programs, topology: Path, request: pytest.FixtureRequest, *, kmip: bool = False) -> Federation:
+    """Starts a federation that ends with the requesting fixture, even if the start fails."""
+    federation = provide(programs, request)
     if kmip:
         from kmip_site import KMIPSite
 
@@ -102,6 +109,32 @@ def start_federation(programs, request) -> Callable[[Path], Federation]:
 def federation(start_federation) -> Federation:
     """The nodes of topology/three.yaml, for this test alone."""
     return start_federation(ROOT / "topology/three.yaml")
+
+
+@pytest.fixture
+def new_federation(programs, request) -> Callable[[], Federation]:
+    """Provides a federation in which no node runs yet, for this test alone."""
+    return lambda: provide(programs, request)
+
+
+@pytest.fixture
+def new_scene(new_federation) -> Callable[..., Scene]:
+    """Provides the disaster driver's nodes `a`, `b` and `c` for these placements. `begin` starts them."""
+    from random import Random
+
+    from disaster_driver.layout import Layout
+    from disaster_driver.scene import Scene
+    from disaster_driver.world import World
+
+    return lambda *names, **options: Scene(World(new_federation(), Layout.of(3, names)), Random(0), **options)
+
+
+@pytest.fixture
+def scene(new_scene) -> Scene:
+    """The placement `eu` with a key, a policy and a backup, for this test alone."""
+    scene = new_scene("eu")
+    scene.begin()
+    return scene
 
 
 @pytest.fixture

@@ -12,14 +12,14 @@ def kill_nodes(directory: Path) -> None:
     """Kills every node whose pid `claviger local` has kept in `directory`, and waits until all are gone."""
     nodes = list(directory.glob("nodes/*"))
     for node in nodes:
-        pid = _running_pid(node)
+        pid = running_pid(node)
         if pid is not None:
             with contextlib.suppress(ProcessLookupError):
                 os.kill(pid, signal.SIGKILL)
-    wait_for("the killed nodes are gone", lambda: all(_running_pid(node) is None for node in nodes))
+    wait_for("the killed nodes are gone", lambda: all(running_pid(node) is None for node in nodes))
 
 
-def _running_pid(node: Path) -> int | None:
+def running_pid(node: Path) -> int | None:
     try:
         pid = int((node / "pid").read_text(encoding="utf-8"))
         arguments = Path(f"/proc/{pid}/cmdline").read_bytes().split(b"\0")

@@ -6,7 +6,7 @@ from functools import partial
 
 from test_runner.stage_run import PYTHON, SWIFT_TESTS
 from test_runner.stages import STAGES
-from verify import benchmarks, checks, packages, scenarios, simulated, simulation, suites
+from verify import benchmarks, checks, disasters, packages, scenarios, simulated, simulation, suites
 from verify.folders import BUILD
 from verify.inputs import BUILD_TARGET, Inputs
 from verify.part import Pace, Part, Step
@@ -62,6 +62,7 @@ STEPS: tuple[Step, ...] = (
     _benchmark("bench-balance", Pace.ALONE, [_BENCH, "balance"]),
     _benchmark("bench-cache", Pace.LOADED, [_BENCH, "cache"]),
     Step("seeds", simulated.seeds),
+    Step("disasters", disasters.parts, unit="seeds"),
     Step("chaos-short", scenarios.short_set, unit="scenarios"),
     # The short set has no time left for these.
     _chaos("chaos-clouds", "cloud-loss", "kms-away", "audit-rpo", "drill-hard"),
