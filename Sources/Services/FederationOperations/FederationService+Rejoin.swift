@@ -36,6 +36,7 @@ extension FederationService {
             try await core.admitToFederation(call: &call)
             _ = try? await self.core.cluster.barrier(GroupID.directory, timeout: .seconds(2))
             let node = try await self.renew(self.known(name), keepingStores: keepingStores, on: disk, in: context)
+            core.mark(&call.record, after: .renewNode(node), at: directory.cluster?.trail.end?.index ?? 0)
             call.record.effect = .federation(
                 .nodeReadmitted(name, incarnation: node.incarnation, keepsStores: keepingStores))
             return call.record.effectText

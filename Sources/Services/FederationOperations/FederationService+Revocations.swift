@@ -50,9 +50,8 @@ extension FederationService {
             if !reach.nodes(subject).isEmpty {
                 try await self.requireQuorum(without: (list + [subject]).flatMap(reach.nodes))
             }
-            _ = try await self.controller.propose(
-                .revoke(subject: subject, reason: reason, after: list.last ?? ""), principal: context.principal,
-                deadline: context.deadline)
+            try await core.proposer.proposeToDirectory(
+                .revoke(subject: subject, reason: reason, after: list.last ?? ""), call: &call)
             return true
         }
     }
@@ -87,8 +86,7 @@ extension FederationService {
             guard try await self.prepare(.unrevoked(subject: subject), subject, call: &call).contains(subject) else {
                 return false
             }
-            _ = try await self.controller.propose(
-                .unrevoke(subject: subject), principal: context.principal, deadline: context.deadline)
+            try await core.proposer.proposeToDirectory(.unrevoke(subject: subject), call: &call)
             return true
         }
     }

@@ -24,7 +24,9 @@ extension FederationService {
             call.record.effect = .federation(isRehearsal ? .rehearsal : .upgraded(from: former, to: found.level))
             guard !isRehearsal else { return found }
             try Self.check(survey, above: former)
-            if found.level > former { try await self.raise(to: found.level, in: context) }
+            if found.level > former {
+                try await core.proposer.proposeToDirectory(.raiseFeatureLevel(found.level), call: &call)
+            }
             return found
         }
     }

@@ -67,7 +67,7 @@ package final class RecoveryService: Sendable {
             guard case .adopt(let adoption, var plan) = step else { return AdoptionPlan() }
             guard !isRehearsal else { return plan }
             call.record.effect = .restore(.adopted(group: adoption.group.id, voters: plan.voters))
-            try await core.proposer.proposeToDirectory(.adoptGroup(adoption), in: context)
+            try await core.proposer.proposeToDirectory(.adoptGroup(adoption), call: &call)
             plan.isDone = true
             return plan
         }

@@ -84,7 +84,7 @@ extension ExportedRecord {
             "contextDigest": JSONText(unlessEmpty: Hexadecimal.encode(record.contextDigest)),
             "bytesIn": JSONText(record.bytesIn), "bytesOut": JSONText(record.bytesOut),
             "latencyNanoseconds": JSONText(record.latencyNanoseconds),
-            "freshnessMilliseconds": record.freshnessMilliseconds.map { JSONText($0) },
+            "freshnessMilliseconds": record.freshnessMilliseconds.map { JSONText($0) }, "mark": mark, "redo": redo,
         ]
     }
 }

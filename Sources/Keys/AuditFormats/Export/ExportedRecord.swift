@@ -1,5 +1,6 @@
 import Bytes
 import FoundationEssentials
+import KeyModel
 import Telemetry
 import TraceContext
 
@@ -43,7 +44,7 @@ package struct ExportedRecord: Hashable, Sendable {
             "bytesIn": JSONText(record.bytesIn), "bytesOut": JSONText(record.bytesOut),
             "latencyNanoseconds": JSONText(record.latencyNanoseconds),
             "freshnessMilliseconds": record.freshnessMilliseconds.map { JSONText($0) }, "node": JSONText(record.node),
-            "region": JSONText(record.region), "partial": partialMark,
+            "region": JSONText(record.region), "partial": partialMark, "mark": mark, "redo": redo,
         ]
         return line.text
     }
@@ -54,6 +55,10 @@ package struct ExportedRecord: Hashable, Sendable {
     /// Nil for a record without a trace, which has no such field.
     var traceParent: JSONText? { record.traceParent.map { JSONText($0.text) } }
 
+    /// Both are nil for a record without a mark.
+    var mark: JSONText? { record.mark.map { JSONText($0.placeText) } }
+    var redo: JSONText? { record.mark.map { JSONText($0.redo.text) } }
+
     /// Nil unless the line is exactly what `json` makes: a key that was added or stands twice would show a reader
     /// something else than what is verified.
     package init?(json bytes: [UInt8]) {
@@ -62,9 +67,9 @@ package struct ExportedRecord: Hashable, Sendable {
         }
         self.init(log: line.log, sequence: line.sequence, record: record)
         isPartial = line.partial == true
-        // An exporter of 0.2 leaves the trace in `door`, which gives the same bytes.
+        // An exporter of 0.2 leaves the trace in `door`, and one of 0.3 the mark, which gives the same bytes.
         var expected = record
-        expected.takeTraceParentFromDoor()
+        expected.takeApartDoor()
         // The codec cuts long fields, so what was appended to one would not be verified.
         guard json.utf8.elementsEqual(bytes), stored.record == expected else { return nil }
     }
@@ -80,7 +85,7 @@ private struct Line: Decodable {
     let rules: [String]
     let change: Change?
     let partial: Bool?
-    let traceparent: String?
+    let traceparent, mark, redo: String?
     let bytesIn, bytesOut, latencyNanoseconds: UInt64
     let freshnessMilliseconds: UInt64?
 
@@ -102,6 +107,7 @@ private struct Line: Decodable {
         record.door = door
         record.requestID = requestID
         record.traceParent = traceparent.flatMap { TraceParent($0) }
+        if let mark, let redo { record.mark = ChangeMark(placeText: mark, redoText: redo) }
         record.keyVersion = keyVersion
         record.rules = rules
         record.effectText = effect

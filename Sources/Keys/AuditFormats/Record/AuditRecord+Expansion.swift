@@ -74,6 +74,7 @@ extension AuditRecord {
         part.effect = effect
         part.rules = []
         part.change = nil
+        part.mark = nil
         part.bytesIn = 0
         part.bytesOut = 0
         return part

@@ -1,3 +1,4 @@
+import KeyModel
 import TraceContext
 
 /// A record stores its trace at the end of the field `door`, after a space. So there is one format, and the exporters
@@ -5,11 +6,12 @@ import TraceContext
 extension AuditRecord {
     /// The field `door` as it is stored.
     var storedDoor: String {
+        let door = mark.map { self.door + $0.storedText } ?? door
         guard let traceParent else { return door }
         return "\(door) \(traceParent.text)"
     }
 
-    /// Undoes `storedDoor`. Any other text stays in `door`, so that the record keeps its bytes.
+    /// Any other text stays in `door`, so that the record keeps its bytes.
     mutating func takeTraceParentFromDoor() {
         guard traceParent == nil, door.utf8.count > TraceParent.length else { return }
         let bytes = Array(door.utf8)

@@ -58,6 +58,8 @@ package struct AuditRecord: Hashable, Sendable {
     package var door = ""
     /// The caller's trace, if it named one.
     package var traceParent: TraceParent?
+    /// Where a change stands in its history, and what a redo must do if it is lost.
+    package var mark: ChangeMark?
     package var action: String
     package var placement = ""
     package var tenant = ""

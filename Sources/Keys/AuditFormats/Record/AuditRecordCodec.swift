@@ -78,7 +78,7 @@ package enum AuditRecordCodec {
         record.authentication = try reader.text()
         record.source = try reader.text()
         record.door = try reader.text()
-        record.takeTraceParentFromDoor()
+        record.takeApartDoor()
         record.action = try reader.text()
         record.placement = try reader.text()
         record.tenant = try reader.text()

@@ -1,4 +1,5 @@
 import Bytes
+package import KeyModel
 
 /// The canonical bytes of a record that has no place in a log yet. They always decode.
 package struct EncodedRecord: Hashable, Sendable {
@@ -9,16 +10,28 @@ package struct EncodedRecord: Hashable, Sendable {
 
     /// What decoding the bytes, setting these fields and encoding would give, at the cost of one copy. Nil where only
     /// `AuditRecordCodec.decode` can judge the bytes: they are malformed, or have text beyond ASCII.
-    package init?(patching source: [UInt8], change: AuditedChange, keyID: [UInt8]?) {
+    package init?(patching source: [UInt8], change: AuditedChange, keyID: [UInt8]?, mark: ChangeMark? = nil) {
         guard (keyID?.count ?? 0) <= AuditRecordCodec.textLimit,
             let layout = source.withUnsafeBytes({ RecordLayout($0) }), layout.isASCII
         else { return nil }
+        let marked = Array((mark?.storedText ?? "").utf8)
+        let doorLength = layout.door.count - 2 + marked.count
+        guard doorLength <= AuditRecordCodec.textLimit else { return nil }
         var bytes: [UInt8] = []
-        bytes.reserveCapacity(source.count + 24 + (keyID?.count ?? 0))
+        bytes.reserveCapacity(source.count + 24 + (keyID?.count ?? 0) + marked.count)
         source.withUnsafeBufferPointer { source in
             var copied = 0
+            if !marked.isEmpty {
+                // The mark follows the protocol, and a trace stays last.
+                let text = layout.door.dropFirst(2)
+                copied = source[text].firstIndex(of: UInt8(ascii: " ")) ?? text.upperBound
+                bytes.append(contentsOf: UnsafeBufferPointer(rebasing: source[..<layout.door.lowerBound]))
+                bytes.append(bigEndian: UInt16(doorLength))
+                bytes.append(contentsOf: UnsafeBufferPointer(rebasing: source[text.lowerBound..<copied]))
+                bytes.append(contentsOf: marked)
+            }
             if let keyID {
-                bytes.append(contentsOf: UnsafeBufferPointer(rebasing: source[..<layout.keyID.lowerBound]))
+                bytes.append(contentsOf: UnsafeBufferPointer(rebasing: source[copied..<layout.keyID.lowerBound]))
                 bytes.append(bigEndian: UInt16(keyID.count))
                 bytes.append(contentsOf: keyID)
                 copied = layout.keyID.upperBound

@@ -1,6 +1,7 @@
 /// Where fields stand in the canonical bytes of a record, found without a copy.
 package struct RecordLayout {
-    /// With its length.
+    /// With its length, as `keyID`.
+    let door: Range<Int>
     let keyID: Range<Int>
     /// With its flag.
     let change: Range<Int>
@@ -10,7 +11,9 @@ package struct RecordLayout {
     /// Nil where `AuditRecordCodec.decode` would refuse the bytes for anything but their UTF-8.
     init?(_ bytes: UnsafeRawBufferPointer) {
         var cursor = FieldCursor(bytes: bytes)
-        guard cursor.byte() == AuditRecordCodec.format, cursor.skip(16), cursor.skipTexts(9),
+        guard cursor.byte() == AuditRecordCodec.format, cursor.skip(16), cursor.skipTexts(4),
+            case let doorStart = cursor.offset, cursor.skipTexts(1), case let doorEnd = cursor.offset,
+            cursor.skipTexts(4),
             let key = cursor.limitedField(), cursor.skip(8),
             // The version fits 32 bits.
             bytes.loadUnaligned(fromByteOffset: key.upperBound, as: UInt32.self) == 0,
@@ -19,6 +22,7 @@ package struct RecordLayout {
             cursor.skip(24), cursor.optional(8) != nil, cursor.skipTexts(2), let change = cursor.optional(24),
             cursor.skipTexts(1), cursor.offset == bytes.count
         else { return nil }
+        door = doorStart..<doorEnd
         keyID = key.lowerBound - 2..<key.upperBound
         self.change = change
         isASCII = cursor.textBits < 0x80

@@ -55,10 +55,11 @@ package struct SearchedFields {
         return UnsafeRawBufferPointer(rebasing: bytes[range])
     }
 
-    /// Where a trace has its ID, if the door is long enough to end with one.
+    /// Where a trace has its ID, if the door ends with one.
     private var traceID: Range<Int> {
         guard door.count > TraceParent.length else { return 0..<0 }
         let start = door.upperBound - TraceParent.length
+        guard bytes[(start - 1)...].starts(with: " 00-".utf8) else { return 0..<0 }
         return (start + TraceParent.traceIDRange.lowerBound)..<(start + TraceParent.traceIDRange.upperBound)
     }
 }

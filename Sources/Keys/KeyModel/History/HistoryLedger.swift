@@ -19,6 +19,9 @@ package struct HistoryLedger: Hashable, Sendable {
     package var acknowledged: UInt64 = 0
     /// The last marks of the rows that this group has given up for a restore. A replica that lags may still have them.
     package var replacedMarks: [Trail.Mark] = []
+    /// When a restore or a recovery last took the rows back, in milliseconds since 1970; zero for never. No lost
+    /// deletion has meant what was written since.
+    package var wentBackAt: Int64 = 0
 
     package init() {}
 

@@ -10,8 +10,12 @@ extension KeyStateMachine {
                 guard history.hasLost(place), !history.hasRepeated(place) else { continue }
                 history.ledger.absorb(Branch(mark: place.mark, repeated: [place.index...place.index]))
             }
-            for step in write.steps where try !redo(step, index: index, now: now, in: &table) {
-                history.ledger.keep(step)
+            for step in write.steps {
+                switch try redo(step, wentBackAt: before.wentBackAt, index: index, now: now, in: &table) {
+                case .made: break
+                case .pending: history.ledger.keep(step)
+                case .spared(let warning): history.ledger.warn(LostWrite(at: nil, warning: warning).warning)
+                }
             }
             history.ledger.warn(write.warning)
         }
@@ -26,26 +30,50 @@ extension KeyStateMachine {
         let due = table.ledger().pendingSteps.filter { isAboutAddition($0.change) }
         guard !due.isEmpty else { return }
         var done: Set<RedoStep> = []
-        for step in due where try redo(step, index: index, now: now, in: &table) { done.insert(step) }
+        // What was just added comes from the lost side, whatever its dates are.
+        for step in due where try redo(step, wentBackAt: 0, index: index, now: now, in: &table) != .pending {
+            done.insert(step)
+        }
         changeLedger(in: &table) { $0.pendingSteps.removeAll(where: done.contains) }
     }
 
-    /// Returns false if the placement lacks the key, version or secret that the step is about.
-    private static func redo<Table: KeyTable>(_ step: RedoStep, index: UInt64, now: Int64, in table: inout Table)
-        throws(Refusal) -> Bool
-    {
-        if case .destroySecret(let id, _, _, _) = step.change, table.resource(id) == nil { return false }
-        guard let id = step.change.key else {
-            try redo(step.change, index: index, now: now, in: &table)
-            return true
+    private enum StepResult: Equatable {
+        case made
+        /// The placement lacks the key, version or secret that the step is about.
+        case pending
+        /// The step would take data away that its write has not meant.
+        case spared(warning: String)
+    }
+
+    private static func redo<Table: KeyTable>(
+        _ step: RedoStep, wentBackAt: Int64, index: UInt64, now: Int64, in table: inout Table
+    ) throws(Refusal) -> StepResult {
+        if case .destroySecret(let id, let secret, let versions, let period) = step.change {
+            guard table.resource(id) != nil else { return .pending }
+            let warning = try redoDestruction(
+                of: id, secret: secret, versions: versions, writtenIn: period, wentBackAt: wentBackAt, now: now,
+                in: &table)
+            return warning.map(StepResult.spared) ?? .made
         }
-        guard let key = table.key(id) else {
-            // A subscription keeps the disabling of a copy that it has yet to pull.
-            try redo(step.change, index: index, now: now, in: &table)
-            return false
+        if case .deleteResource(let id, let generation) = step.change {
+            let warning = try redoDeletion(
+                of: id, generation: generation, wentBackAt: wentBackAt, index: index, now: now, in: &table)
+            return warning.map(StepResult.spared) ?? .made
         }
-        guard let change = step.change(in: key) else { return false }
+        guard let key = step.change.key.flatMap({ table.key($0) }) else {
+            // The step may be about a tenant, or about a copy that a subscription has yet to pull.
+            try redo(step.change, index: index, now: now, in: &table)
+            return step.change.key == nil ? .made : .pending
+        }
+        if case .changeVersion(let id, nil, let kind, let time) = step.change, kind != .destroyed {
+            // A change of the whole key has not meant the versions that were made after it.
+            for version in key.versions where version.createdAt <= time {
+                try redo(.changeVersion(id, version.number, kind, at: time), index: index, now: now, in: &table)
+            }
+            return .made
+        }
+        guard let change = step.change(in: key) else { return .pending }
         try redo(change, index: index, now: now, in: &table)
-        return true
+        return .made
     }
 }

@@ -33,6 +33,11 @@ extension KeyStateMachine {
         changeLedger(in: &table) { $0.forgetRows() }
     }
 
+    static func noteGoingBack<Table: KeyTable>(at now: Int64, in table: inout Table) {
+        guard table.featureLevel() >= FeatureLevel.markedHistories else { return }
+        changeLedger(in: &table) { $0.wentBackAt = now }
+    }
+
     static func changeLedger<Table: KeyTable>(in table: inout Table, _ body: (inout HistoryLedger) -> Void) {
         let before = table.ledger()
         var ledger = before

@@ -30,8 +30,10 @@ extension KeyStateMachine {
                 record.restoration?.holds = opening.holds
                 record.enter(opening.firstStage)
             }
+            noteGoingBack(at: now, in: &table)
             replaceEpochAndTenantKeys(in: &table)
         case .close(let origin, let opening, let lost):
+            if table.placement()?.restoration == nil { noteGoingBack(at: now, in: &table) }
             try close(at: origin, opening, attempt: gate.index, in: &table)
             addFormerHolders(lost, in: &table)
         case .redo(let changes, _):

@@ -146,6 +146,7 @@ extension HistoryLedger: StoredRow {
         raised = proto.raised
         acknowledged = proto.acknowledged
         replacedMarks = try proto.replacedMarks.map(Trail.Mark.init(_:))
+        wentBackAt = proto.wentBackAt
     }
 
     package var proto: ProtoLedgerRow {
@@ -157,6 +158,7 @@ extension HistoryLedger: StoredRow {
         row.raised = raised
         row.acknowledged = acknowledged
         row.replacedMarks = replacedMarks.map(\.proto)
+        row.wentBackAt = wentBackAt
         return row
     }
 }

@@ -208,6 +208,8 @@ package nonisolated struct ProtoLedgerRow: Sendable {
 
   package var replacedMarks: [ProtoMarkRow] = []
 
+  package var wentBackAt: Int64 = 0
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -648,7 +650,7 @@ nonisolated extension ProtoLostWriteRow: SwiftProtobuf.Message, SwiftProtobuf._M
 
 nonisolated extension ProtoLedgerRow: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".LedgerRow"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}sources\0\u{1}branches\0\u{3}pending_steps\0\u{1}warnings\0\u{1}raised\0\u{1}acknowledged\0\u{4}\u{4}replaced_marks\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}sources\0\u{1}branches\0\u{3}pending_steps\0\u{1}warnings\0\u{1}raised\0\u{1}acknowledged\0\u{4}\u{4}replaced_marks\0\u{3}went_back_at\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -663,6 +665,7 @@ nonisolated extension ProtoLedgerRow: SwiftProtobuf.Message, SwiftProtobuf._Mess
       case 5: try { try decoder.decodeSingularUInt64Field(value: &self.raised) }()
       case 6: try { try decoder.decodeSingularUInt64Field(value: &self.acknowledged) }()
       case 10: try { try decoder.decodeRepeatedMessageField(value: &self.replacedMarks) }()
+      case 11: try { try decoder.decodeSingularInt64Field(value: &self.wentBackAt) }()
       default: break
       }
     }
@@ -690,6 +693,9 @@ nonisolated extension ProtoLedgerRow: SwiftProtobuf.Message, SwiftProtobuf._Mess
     if !self.replacedMarks.isEmpty {
       try visitor.visitRepeatedMessageField(value: self.replacedMarks, fieldNumber: 10)
     }
+    if self.wentBackAt != 0 {
+      try visitor.visitSingularInt64Field(value: self.wentBackAt, fieldNumber: 11)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -701,6 +707,7 @@ nonisolated extension ProtoLedgerRow: SwiftProtobuf.Message, SwiftProtobuf._Mess
     if lhs.raised != rhs.raised {return false}
     if lhs.acknowledged != rhs.acknowledged {return false}
     if lhs.replacedMarks != rhs.replacedMarks {return false}
+    if lhs.wentBackAt != rhs.wentBackAt {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

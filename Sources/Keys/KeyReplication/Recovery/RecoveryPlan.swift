@@ -1,4 +1,4 @@
-import KeyModel
+package import KeyModel
 import Raft
 
 /// What is left of a group that has lost its majority, as one survivor sees it. Times are milliseconds since 1970.
@@ -16,6 +16,8 @@ package struct RecoveryPlan: Sendable {
     /// Of the directory: the subjects that are revoked here, and the date of the last command.
     package var revoked: [String] = []
     package var lastCommandAt: Int64 = 0
+    /// The trail and the branches that this node has applied.
+    package var history = KnownHistory()
     /// Sentences for the operator.
     package var warnings: [String] = []
     /// Other placements that have no majority without the lost nodes, and may need their disks.
@@ -47,9 +49,12 @@ package struct RecoveryPlan: Sendable {
         noteOtherPlacements(in: evidence.directory, without: survey.lost.map(\.replica.rawValue))
         if let view = evidence.placement?.view {
             backupLocations = view.escrows.max { $0.lastBackupAt < $1.lastBackupAt }?.locations ?? []
+            history.trail = view.history.trail
+            history.ledger.branches = view.ledger.branches
         } else {
             revoked = evidence.directory.cluster?.revocations.map(\.subject) ?? []
             lastCommandAt = evidence.directory.cluster?.clock ?? 0
+            history.trail = evidence.directory.cluster?.trail ?? Trail()
         }
     }
 

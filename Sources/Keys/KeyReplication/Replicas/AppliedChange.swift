@@ -11,6 +11,8 @@ package struct AppliedChange: Sendable {
     package let outcome: CommandOutcome?
     /// Nil for an entry that is read back from the log.
     package let facts: ChangeFacts?
+    /// Nil below feature level `markedHistories`.
+    package let mark: ChangeMark?
 
     package var header: CommandHeader { command.header }
 
@@ -23,6 +25,7 @@ package struct AppliedChange: Sendable {
         let table = try store.table(of: group)
         var changes: [AppliedChange] = []
         var earlier: IdempotencyTable?
+        var later = LaterRows(TableTransaction(table))
         for entry in entries where entry.kind == .normal {
             guard let (envelope, body) = ProposalEnvelope.decode(entry.payload), envelope.kind == .command else {
                 continue
@@ -46,7 +49,9 @@ package struct AppliedChange: Sendable {
                     outcome = isSameRequest ? first.outcome : .rejected(.coded(Refusal(.idempotencyKeyReused)))
                 }
             }
-            changes.append(AppliedChange(position: entry.position, command: command, outcome: outcome, facts: nil))
+            let mark = later.mark(of: command, at: entry.position)
+            changes.append(
+                AppliedChange(position: entry.position, command: command, outcome: outcome, facts: nil, mark: mark))
         }
         return (changes, entries.last?.index ?? last)
     }

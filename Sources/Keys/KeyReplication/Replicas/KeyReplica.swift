@@ -59,11 +59,14 @@ package final class KeyReplica: ReplicatedStateMachine {
         swap(&table.rows.transaction, &tables)
         var facts = ChangeFacts()
         let outcome = apply(command, at: position, to: &table, noting: &facts)
+        let isAudited = observer != nil && !command.header.auditRecord.isEmpty
+        let mark = isAudited ? ChangeMark(of: command, at: position.index.rawValue, outcome: outcome, in: &table) : nil
         swap(&table.rows.transaction, &tables)
         if let damage = table.rows.damage ?? cache.damage { return .halt(damage) }
         if !facts.isEmpty { view.recentChanges.add(facts, at: position.index.rawValue) }
-        if observer != nil, !command.header.auditRecord.isEmpty {
-            changes.append(AppliedChange(position: position, command: command, outcome: outcome, facts: facts))
+        if isAudited {
+            changes.append(
+                AppliedChange(position: position, command: command, outcome: outcome, facts: facts, mark: mark))
         }
         return .outcome(outcome)
     }

@@ -240,6 +240,12 @@ package final class KeyView: Sendable {
     /// Nil below feature level `markedHistories`.
     package var trailHead: TrailHead? { state.withLock { $0.trailHead } }
     var earlierMarks: Trail { state.withLock { $0.earlierMarks } }
+    /// Nil for an entry that is outside the writes of its term.
+    package func place(of entry: LogPosition) -> TrailPlace? {
+        state.withLock {
+            $0.earlierMarks.place(ofTerm: entry.term.rawValue, index: entry.index.rawValue, head: $0.trailHead)
+        }
+    }
     package var ledger: HistoryLedger { state.withLock { $0.ledger } }
     package var history: KnownHistory { state.withLock { $0.history } }
     package var escrows: [EpochEscrow] { state.withLock { $0.escrows.rows } }

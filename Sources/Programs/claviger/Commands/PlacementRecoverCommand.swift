@@ -157,10 +157,12 @@ struct PlacementRecoverCommand: AsyncParsableCommand {
         guard directory else {
             let position = HistoryPosition(generation: plan.generation, term: best.lastTerm, index: best.lastIndex)
             let origin = Restoration.Origin(backup: "", group: plan.group, position: position, time: plan.confirmed)
-            return try await LossReport(records, after: origin, redoes: redo, client)
+            return try await LossReport(
+                records, after: origin, beside: KnownHistory(plan.history), redoes: redo, client)
         }
         let changes = records.directoryChanges(
-            revoked: plan.revoked, afterTerm: best.lastTerm, index: best.lastIndex, lastCommand: plan.lastCommand)
+            revoked: plan.revoked, afterTerm: best.lastTerm, index: best.lastIndex, lastCommand: plan.lastCommand,
+            trail: Trail(plan.history.trail))
         // A fenced node does not describe the federation.
         let described = records.files.isEmpty || fromFenced != nil ? .init() : try await client.describeFederation()
         let reach = records.reach(after: plan.lastCommand, in: described)

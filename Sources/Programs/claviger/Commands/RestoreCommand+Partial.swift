@@ -71,7 +71,7 @@ extension RestoreCommand {
                 var options = Claviger_V1_StartRestoreRequest()
                 options.tenant = part.tenant
                 options.key = part.key
-                let lost = records.changes(after: manifest.origin)
+                let lost = records.changes(after: manifest.origin, beside: manifest.history)
                 let later = lost.filter { $0.repeatable && covers($0, part) }
                 options.changes = later.flatMap(\.redo).map(\.text)
                 options.rehearsal = true

@@ -182,7 +182,9 @@ struct RestoreCommand: AsyncParsableCommand {
                 result.protections = rehearsed.protections
                 result.resourceCounts = rehearsed.resourceCounts
                 if topologyOut != nil { try result.federation?.writeTopology(to: topologyOut, ofBackup: manifest.id) }
-                let loss = try await LossReport(records, after: manifest.origin, redoes: redo, client)
+                let loss = try await LossReport(
+                    records, after: manifest.origin, beside: manifest.history,
+                    restoring: rehearsed.federation?.trail ?? Trail(), redoes: redo, client)
                 result.later = loss.changes
                 result.auditReach = loss.reach
                 guard try consent.isGiven(to: "Restore", after: consequences(manifest, result, loss)) else { return }
@@ -273,6 +275,9 @@ struct RestoreCommand: AsyncParsableCommand {
 }
 
 extension BackupManifest {
+    /// What the manifest tells of the backup's history.
+    var history: KnownHistory { KnownHistory(trail: trail ?? Trail()) }
+
     var origin: Restoration.Origin {
         let position = HistoryPosition(generation: generation ?? 0, term: term, index: index)
         return Restoration.Origin(backup: id, group: group, position: position, time: time)

@@ -1,7 +1,9 @@
 import Administration
+import AuditFormats
 import Files
 import FoundationEssentials
 import Glibc
+import KeyModel
 
 extension AuditEvidence {
     /// Above the longest record with every byte escaped.
@@ -80,7 +82,7 @@ struct AuditLine: Decodable {
 
     private enum CodingKeys: CodingKey {
         case log, sequence, time, timeNanoseconds, action, placement, tenant, keyName, keyID, keyVersion, principal
-        case outcome, effect, change, partial, records
+        case outcome, effect, change, partial, records, door, mark, redo
     }
 
     let log: String
@@ -98,6 +100,8 @@ struct AuditLine: Decodable {
     var outcome: String
     var effect: String
     var change: Change?
+    /// Nil below feature level `markedHistories`, and for a call that has not learned its outcome.
+    var mark: ChangeMark?
     /// Whether policies hid other records from the exporter.
     let isPartial: Bool
     /// Whether the line stands for several records, of which a search shows only one.
@@ -105,6 +109,7 @@ struct AuditLine: Decodable {
 
     /// Milliseconds since 1970.
     var time: Int64 { nanoseconds / 1_000_000 }
+    var typedEffect: AuditEffect { AuditEffect(parsing: effect, action: action) }
 
     init(from decoder: any Decoder) throws {
         let fields = try decoder.container(keyedBy: CodingKeys.self)
@@ -128,6 +133,9 @@ struct AuditLine: Decodable {
         outcome = try text(.outcome)
         effect = try text(.effect)
         change = try fields.decodeIfPresent(Change.self, forKey: .change)
+        // An exporter of 0.3 leaves the mark in `door`.
+        mark =
+            try ChangeMark(placeText: text(.mark), redoText: text(.redo)) ?? ChangeMark.split(door: text(.door))?.mark
         isPartial = try fields.decodeIfPresent(Bool.self, forKey: .partial) ?? false
         isEvent = fields.contains(.records)
     }

@@ -52,6 +52,9 @@ package struct AuditEvidence {
     /// Whether the files know anything of the subject.
     var hasRecords: Bool { !(placement.isEmpty ? federationReach : logs).isEmpty }
 
+    /// Whether the files tell anything of the directory's writes.
+    var hasRecordsOfFederation: Bool { !federationReach.isEmpty }
+
     /// For each node, the time in which the federation's records are known. Most nodes write few of them, but an
     /// export that skips no sequence number has left none out.
     private var federationReach: [String: Log] {
@@ -79,11 +82,17 @@ package struct AuditEvidence {
     mutating func add(_ line: AuditLine, from file: inout File) {
         file.placements.insert(line.placement)
         wholeLogs[line.log, default: Log()].count(line)
-        let mayHaveHappened = line.outcome == "ok" || line.outcome == "outcomeUnknown"
+        let mayHaveHappened = line.outcome == "ok" || line.outcome == "outcomeUnknown" || line.mark?.place != nil
+        if line.mark?.directory != nil { directoryWrites.append(line) }
         if line.placement.isEmpty {
             federationLogs[line.log, default: Log()].add(line)
             let changesDirectory = ["manageNodes", "applyTopology", "putPolicy"].contains(line.action)
-            if mayHaveHappened, changesDirectory { directoryWrites.append(line) }
+            let isUnjudged = line.mark == nil || line.mark?.directory == nil && line.outcome != "ok"
+            if mayHaveHappened, changesDirectory, isUnjudged {
+                var unmarked = line
+                unmarked.mark = nil
+                directoryWrites.append(unmarked)
+            }
         }
         guard line.placement == placement, !placement.isEmpty else { return }
         logs[line.log, default: Log()].add(line)
@@ -91,7 +100,9 @@ package struct AuditEvidence {
         if line.action == "createBackup" {
             let words = line.effect.split(separator: " ", maxSplits: 2)
             if words.count > 1, words[0] == "backup" { backups.insert(String(words[1])) }
-        } else if mayHaveHappened, line.action != AuditDetail.action, line.change != nil || line.outcome != "ok" {
+        } else if mayHaveHappened, line.action != AuditDetail.action, line.mark?.directory == nil,
+            line.change != nil || line.outcome != "ok"
+        {
             addWrite(line)
         }
     }
@@ -102,9 +113,12 @@ package struct AuditEvidence {
         var write = placementWrites[id] ?? line
         if let term = line.change?.term, term != 0 {
             write.change?.term = term
+            // A holder that has applied the entry knows more than one that has read it back from its log.
+            if line.outcome == "ok" || write.outcome != "ok" { write.mark = line.mark ?? write.mark }
         } else if !line.effect.isEmpty {
             write.effect = line.effect
         }
+        write.mark = write.mark ?? line.mark
         if line.outcome == "ok" { write.outcome = line.outcome }
         if write.keyID.isEmpty { write.keyID = line.keyID }
         placementWrites[id] = write

@@ -1,5 +1,6 @@
 import KeyModel
 
+/// For records without a mark, and frozen as `RedoPlan` is. A mark says `routine` instead.
 extension AuditLine {
     /// Whether the record is of a write to leases. Such a write changes nothing else, so the first note decides. The
     /// last one may be cut off.

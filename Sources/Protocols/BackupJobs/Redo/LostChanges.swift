@@ -1,10 +1,13 @@
 import Administration
+import AuditFormats
 import FoundationEssentials
 package import KeyModel
 
 /// A change that was acknowledged, and that a restore or a recovery does not bring back.
 package struct LostChange: Encodable, Sendable {
-    private enum CodingKeys: CodingKey { case index, time, action, key, principal, effect, uncertain, repeatable, note }
+    private enum CodingKeys: CodingKey {
+        case index, time, action, key, principal, effect, uncertain, repeatable, note, narrows, placement
+    }
 
     private static let doubt = "MAY HAVE BEEN REFUSED "
     private static let longestRedoText = 80
@@ -12,7 +15,7 @@ package struct LostChange: Encodable, Sendable {
     /// Zero where the record names no log entry.
     let index: UInt64
     let time: String
-    let action: String
+    package let action: String
     package let key: String
     let principal: String
     let effect: String
@@ -22,6 +25,14 @@ package struct LostChange: Encodable, Sendable {
     package var repeatable = false
     /// What needs a person's attention.
     @Nullable var note: String?
+    /// Whether the write may have taken access away in a way that no redo repeats.
+    package var narrows = false
+    /// Empty for a write of the directory.
+    package let placement: String
+    /// Describes the write in one line.
+    let warning: String
+    /// Whether a trail has told that the write is lost. The placement then remembers its redo.
+    var isOffTrail = false
     package var redo: [RepeatedChange] = [] { didSet { repeatable = !redo.isEmpty } }
     /// The subject of a certificate's revocation.
     package var revokes: String? { didSet { repeatable = revokes != nil } }
@@ -55,8 +66,22 @@ package struct LostChange: Encodable, Sendable {
         principal = line.principal
         effect = (line.outcome == "ok" ? "" : Self.doubt) + line.effect
         uncertain = isUncertain || line.outcome != "ok"
+        placement = line.mark?.directory == nil ? line.placement : ""
+        warning = line.warning
         _note = Nullable(wrappedValue: nil)
     }
+
+    /// The change of a record with a mark. Its note is only advice for a person.
+    init(_ loss: AuditEvidence.MarkedLoss, isUncertain: Bool) {
+        self.init(loss.line, isUncertain: isUncertain)
+        let changes = loss.redo.steps.map(\.change)
+        redo = changes
+        repeatable = !changes.isEmpty
+        narrows = loss.redo.narrows
+        note = RedoPlan.note(on: loss.line) ?? (narrows ? Self.narrowingNote : nil)
+    }
+
+    static let narrowingNote = "MAY HAVE TIGHTENED ACCESS"
 
     /// A table that says when each change was made and what it did.
     package static func briefTable(_ changes: [LostChange]) -> String {
@@ -88,9 +113,65 @@ extension AuditEvidence {
 
     private static func isInFuture(_ time: Int64) -> Bool { Double(time) / 1000 > Date().timeIntervalSince1970 }
 
-    /// The writes of the placement that the state of `origin` lacks, oldest first.
-    package func changes(after origin: Restoration.Origin) -> [LostChange] {
+    /// The writes of the placement that the state of `origin` lacks, oldest first. `history` is that of this state. It
+    /// judges the records with a mark, and is empty where it is not known.
+    package func changes(after origin: Restoration.Origin, beside history: KnownHistory = KnownHistory())
+        -> [LostChange]
+    {
         let writes = writes
+        let isJudged = { (line: AuditLine) in
+            line.mark.map { $0.place == nil || history.trail.contains($0.place) != .unknown } ?? false
+        }
+        let byClock = lostByClock(among: writes, after: origin).filter { !isJudged($0.line) }
+        var doubts: [TrailPlace: Bool] = [:]
+        for (line, isUncertain) in byClock { if let place = line.mark?.place { doubts[place] = isUncertain } }
+        let kept = writes.filter { $0.isInTail(of: origin, after: history.trail) }.compactMap(\.mark?.place)
+        let tail = Set(kept)
+        let marked = losses(in: writes) { doubts[$0] != nil || history.hasLost($0) && !tail.contains($0) }
+        var changes = marked.filter { !history.hasRepeated($0.place) && $0.isMissed(after: origin) }.map { loss in
+            var change = LostChange(loss, isUncertain: doubts[loss.place] ?? false)
+            change.isOffTrail = doubts[loss.place] == nil
+            return (time: loss.line.nanoseconds, change: change)
+        }
+        let unmarked = byClock.filter { found in
+            found.line.mark == nil && found.line.isListed && !found.line.isNegligible(inRecovery: origin.isRecovery)
+        }
+        for (found, redo) in zip(unmarked, RedoPlan.steps(for: unmarked.map(\.line))) {
+            var change = LostChange(found.line, isUncertain: found.isUncertain)
+            change.redo = redo
+            change.note = RedoPlan.note(on: found.line)
+            change.narrows = RedoPlan.narrows(found.line)
+            changes.append((found.line.nanoseconds, change))
+        }
+        return changes.sorted { $0.time < $1.time }.map(\.change)
+    }
+
+    /// The writes of the directory that may have taken access away, and that the placement would open without.
+    /// `directory` is the trail of the present directory. A record without a mark counts if it is later than `origin`.
+    package func narrowingDirectoryChanges(
+        after origin: Restoration.Origin, beside history: KnownHistory, directory: Trail
+    ) -> [LostChange] {
+        let marked = directoryLosses(beside: history, directory: directory).filter(\.redo.narrows).map { loss in
+            var change = LostChange(loss, isUncertain: false)
+            change.isOffTrail = true
+            return change
+        }
+        let since = origin.time > 0 ? origin.time : writes.last { $0.isWithin(origin) }?.time ?? 0
+        var seen: Set<Int64> = []
+        let unmarked = directoryWrites.filter { $0.mark == nil && $0.time > since && RedoPlan.narrows($0) }
+            .filter { seen.insert($0.nanoseconds).inserted }.map { line in
+                var change = LostChange(line, isUncertain: true)
+                change.narrows = true
+                change.note = "\(LostChange.narrowingNote), if the directory was restored or recovered too"
+                return change
+            }
+        return (marked + unmarked).sorted { $0.time < $1.time }
+    }
+
+    /// The rules for writes that no trail can judge, which go by positions and clocks. They are frozen.
+    private func lostByClock(among writes: [AuditLine], after origin: Restoration.Origin)
+        -> [(line: AuditLine, isUncertain: Bool)]
+    {
         // A restore with a date in the future would hide every write as one from before it.
         let restores = writes.filter { $0.isRestore && !Self.isInFuture($0.time - Self.clockTolerance) }
         let isEarlier = { (line: AuditLine) in line.isWithin(origin) && (origin.time == 0 || line.time <= origin.time) }
@@ -100,8 +181,7 @@ extension AuditEvidence {
         let lastKept = writes.last { $0.isWithin(origin) && $0.change?.term != 0 && !Self.isInFuture($0.time) }
         let settledBefore = lastKept.map { $0.time - Self.clockTolerance } ?? Int64.min
         var lost: [(line: AuditLine, isUncertain: Bool)] = []
-        for line in writes where line.time >= historyStart && line.isListed {
-            guard !line.isNegligible(inRecovery: origin.isRecovery) else { continue }
+        for line in writes where line.time >= historyStart {
             let isDatedLater = origin.time > 0 && line.time > origin.time
             if line.isBeyond(origin) {
                 // An earlier history that the files do not tell apart may have come as far.
@@ -115,13 +195,7 @@ extension AuditEvidence {
                 lost.append((line, false))
             }
         }
-        let lines = lost.map(\.line)
-        return zip(lost, RedoPlan.steps(for: lines)).map { found, redo in
-            var change = LostChange(found.line, isUncertain: found.isUncertain)
-            change.redo = redo
-            change.note = RedoPlan.note(on: found.line)
-            return change
-        }
+        return lost
     }
 
     /// A warning if the files have entries beyond `origin` that are older than it, which its own history cannot have.
@@ -145,11 +219,11 @@ extension AuditEvidence {
     }
 
     /// The writes of the directory that a survivor lacks. `revoked` is its list of revocations, `term` and `index` are
-    /// the end of its log, and `lastCommand` is the time of its latest command, in milliseconds since 1970. Most of
-    /// these records name no entry, so their time decides, and they are marked as uncertain.
-    package func directoryChanges(revoked: [String], afterTerm term: UInt64, index: UInt64, lastCommand: Int64)
-        -> [LostChange]
-    {
+    /// the end of its log, and `lastCommand` is the time of its latest command, in milliseconds since 1970. `trail` is
+    /// what it has applied. Most records without a mark name no entry, so their time decides, and they are uncertain.
+    package func directoryChanges(
+        revoked: [String], afterTerm term: UInt64, index: UInt64, lastCommand: Int64, trail: Trail = Trail()
+    ) -> [LostChange] {
         // The directory's clock never runs back, so after one wrong date it would hide every write.
         let since = Self.isInFuture(lastCommand) ? 0 : lastCommand
         var seen: Set<Int64> = []
@@ -158,9 +232,18 @@ extension AuditEvidence {
             changes.append(LostChange(last.line, isUncertain: false))
         }
         for line in directoryWrites where line.revocation == nil && !line.leavesDirectoryAlone {
+            if let mark = line.mark, let place = mark.place, trail.root != nil {
+                let isInTail = trail.end?.mark == place.mark && place.index <= index
+                guard mark.directory == trail.root, trail.contains(place) == .no, !isInTail else { continue }
+                guard seen.insert(line.nanoseconds).inserted else { continue }
+                changes.append(LostChange(MarkedLoss(line: line, place: place, redo: mark.redo), isUncertain: false))
+                continue
+            }
             let isBeyond = line.change.map { $0.index > index || $0.term > term } ?? false
             guard isBeyond || line.time > since, seen.insert(line.nanoseconds).inserted else { continue }
-            changes.append(LostChange(line, isUncertain: !isBeyond))
+            var change = LostChange(line, isUncertain: !isBeyond)
+            change.narrows = line.mark?.redo.narrows ?? RedoPlan.narrows(line)
+            changes.append(change)
         }
         return changes.sorted { $0.time < $1.time }
     }
@@ -189,9 +272,11 @@ extension AuditEvidence {
         let limits = Self.coverageText(reach)
         guard !changes.isEmpty else {
             let finding =
-                hasRecords
-                ? "the audit files show no lost write in the period that they cover"
-                : "the audit files contain NO information about lost writes"
+                !hasRecords
+                ? "the audit files contain NO information about lost writes"
+                : hasRecordsOfFederation
+                    ? "the audit files show no lost write in the period that they cover"
+                    : "the audit files list nothing that \(subject) has lost, and they do NOT cover the directory"
             return "\(finding)\n\(Self.cacheAdvice)\n\(limits)"
         }
         let keysWithLostVersions = Set(changes.filter(\.makesVersion).map(\.key))
@@ -214,7 +299,25 @@ extension AuditEvidence {
     }
 }
 
+extension AuditEvidence.MarkedLoss {
+    /// Whether a person would miss the write. A backup has no tokens, so their revocations matter only to a recovery.
+    fileprivate func isMissed(after origin: Restoration.Origin) -> Bool {
+        guard !redo.isRoutine else { return false }
+        guard !origin.isRecovery, !redo.narrows, !redo.steps.isEmpty else { return true }
+        return redo.steps.contains { step in
+            step.change.resourceID.flatMap { ResourceCatalog.shipped.kind($0.kind) }?.has(.backedUp) != false
+        }
+    }
+}
+
 extension AuditLine {
+    /// Whether the entry is in the log of a survivor that has yet to apply it. A recovery keeps the whole log.
+    fileprivate func isInTail(of origin: Restoration.Origin, after trail: Trail) -> Bool {
+        guard origin.isRecovery, isWithin(origin), let change, let last = trail.marks.last, change.index > last.last
+        else { return false }
+        return mark?.place?.mark == last.id || change.term > last.term
+    }
+
     /// Whether a whole restore began or ended with this write.
     fileprivate var isRestore: Bool {
         let isBeginning = effect.hasPrefix("restore of backup ")
@@ -242,11 +345,12 @@ extension AuditLine {
     }
 
     fileprivate var revocation: (subject: String, revokes: Bool)? {
-        let words = effect.split(separator: " ")
-        guard action == "manageNodes", words.count == 2, words[0] == "revoke" || words[0] == "unrevoke" else {
-            return nil
+        guard action == "manageNodes" else { return nil }
+        return switch typedEffect {
+        case .federation(.revoked(let subject)): (subject, true)
+        case .federation(.unrevoked(let subject)): (subject, false)
+        default: nil
         }
-        return (String(words[1]), words[0] == "revoke")
     }
 
     fileprivate var leavesDirectoryAlone: Bool {

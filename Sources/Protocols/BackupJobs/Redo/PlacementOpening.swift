@@ -1,10 +1,12 @@
 package import Administration
 package import ClientAPI
+import HistoryMessages
 package import KeyModel
 import NIOCore
 import ProgramSupport
 
-/// Repeats what a restore or a recovery has undone, while the placement serves nobody.
+/// Repeats what a restore or a recovery has undone, while the placement serves nobody. From feature level
+/// `markedHistories` on, it also works on an open placement.
 package struct PlacementOpening {
     /// What a redo has done.
     package struct Outcome: Encodable, Sendable {
@@ -15,6 +17,8 @@ package struct PlacementOpening {
         var revoked: [String] = []
         /// The stage that the placement is in now: `open` or `held`.
         package var stage = RestoreStage.open
+        /// The lost writes that may have taken access away, and that only a person can make again.
+        package var warnings: [String] = []
 
         package var text: String {
             "repeated \(repeated.counted("change")) in the placement, and \(revoked.count.counted("revocation"))"
@@ -47,38 +51,107 @@ package struct PlacementOpening {
     }
 
     /// Ends the stage `redoing`, after which the placement opens or is held. A failure leaves it closed.
+    ///
+    /// `awaitingSources` is for `claviger recover`, and needs no audit file. The placement is then held until its
+    /// sources are merged, or below feature level `markedHistories` if a lost write narrows.
     @discardableResult
-    package func run() async throws -> Outcome {
+    package func run(awaitingSources: Bool = false) async throws -> Outcome {
+        if !awaitingSources { try Self.check(evidence) }
         do {
-            return try await redo()
-        } catch let error as ClientError {
+            let outcome = try await redo(awaitingSources: awaitingSources)
+            if !outcome.skipped.isEmpty { Console.complain(warning(about: outcome.skipped)) }
+            if !awaitingSources, let text = text(ofWarnings: outcome) { Console.complain(text) }
+            return outcome
+        } catch let error as ClientError where !awaitingSources {
             throw CommandFailure(
                 "\(error)\nthe redo has not finished: run `claviger placement open \(placement) --redo --audit FILE`")
         }
     }
 
-    private func redo() async throws -> Outcome {
-        try Self.check(evidence)
+    private func redo(awaitingSources: Bool) async throws -> Outcome {
         var state = try await client.restoreState(of: placement)
-        guard state.knownStage == .redoing || state.knownStage == .held else {
-            throw CommandFailure("nothing was repeated: \(state.knownStage.text(of: placement))")
+        let history = try await client.markedHistory(of: placement).map(KnownHistory.init(_:))
+        guard state.knownStage == .redoing || state.knownStage == .held || state.knownStage == .open && history != nil
+        else { throw CommandFailure("nothing was repeated: \(state.knownStage.text(of: placement))") }
+        var outcome = Outcome()
+        if !evidence.files.isEmpty { state = try await repeatAll(from: state, beside: history, noting: &outcome) }
+        guard state.knownStage == .redoing else {
+            outcome.stage = state.knownStage
+            return outcome
         }
-        let attempt = state.attempt
-        var outcome = Outcome(revoked: try await revokeCertificates())
-        let lost = evidence.changes(after: state.origin)
+        if awaitingSources, history != nil {
+            try await client.history(of: placement, .awaitSources, attempt: state.attempt)
+            outcome.stage = .held
+            return outcome
+        }
+        if awaitingSources, !outcome.warnings.isEmpty, !state.holds {
+            state = try await client.restoreState(of: placement, .repeatChanges, attempt: state.attempt, holds: true)
+            // A node of 0.3 cannot add the hold, so the placement stays closed.
+            outcome.stage = state.knownStage
+            guard state.holds else { return outcome }
+        }
+        outcome.stage = try await client.restoreState(of: placement, .finishRedo, attempt: state.attempt).knownStage
+        return outcome
+    }
+
+    /// Returns the state afterwards. Only a closed placement knows the origin by which records without a mark are judged.
+    private func repeatAll(
+        from start: Claviger_V1_RestoreState, beside history: KnownHistory?, noting outcome: inout Outcome
+    ) async throws -> Claviger_V1_RestoreState {
+        var state = start
+        outcome.revoked = try await revokeCertificates()
+        let directory = Trail(try await client.describeFederation().directoryTrail)
+        var unmarked: [LostChange] = []
+        if state.knownStage != .open {
+            let known = history ?? KnownHistory()
+            unmarked =
+                evidence.changes(after: state.origin, beside: known)
+                + evidence.narrowingDirectoryChanges(after: state.origin, beside: known, directory: directory)
+            unmarked.removeAll { $0.isOffTrail && history != nil }
+        }
         var skipped: Set<String> = []
-        for batch in Self.batches(lost.flatMap(\.redo)) {
-            state = try await client.restoreState(of: placement, .repeatChanges, attempt: attempt, changes: batch)
+        for batch in Self.batches(unmarked.flatMap(\.redo)) {
+            state = try await client.restoreState(of: placement, .repeatChanges, attempt: start.attempt, changes: batch)
             outcome.repeated += batch.count - state.skippedChanges.count
             skipped.formUnion(state.skippedChanges)
         }
-        outcome.skipped = lost.filter { $0.redo.contains { skipped.contains($0.text) } }
-        if !outcome.skipped.isEmpty { Console.complain(warning(about: outcome.skipped)) }
-        if state.knownStage == .redoing {
-            state = try await client.restoreState(of: placement, .finishRedo, attempt: attempt)
+        outcome.skipped = unmarked.filter { $0.redo.contains { skipped.contains($0.text) } }
+        var writes = unmarked.filter(\.narrows).map { LostWrite(at: nil, warning: $0.warning) }
+        if let history {
+            writes += evidence.lostWrites(beside: history, directory: directory)
+            try await repeatMarked(writes, beside: history, directory: directory, noting: &outcome)
         }
-        outcome.stage = state.knownStage
-        return outcome
+        let spared = outcome.warnings
+        let warnings = writes.map(\.warning).filter { !$0.isEmpty }
+        outcome.warnings = warnings + spared.filter { !warnings.contains($0) }
+        return state
+    }
+
+    private func repeatMarked(
+        _ writes: [LostWrite], beside history: KnownHistory, directory: Trail, noting outcome: inout Outcome
+    ) async throws {
+        guard !writes.isEmpty else { return }
+        let answers = try await client.repeat(writes, in: placement)
+        let waiting = answers.flatMap(\.waitingSteps).compactMap(RedoStep.init(text:)).map(\.change)
+        outcome.repeated += writes.reduce(0) { $0 + $1.steps.count } - waiting.count
+        let lacking = Set(waiting)
+        outcome.skipped += evidence.lostChanges(beside: history, directory: directory).filter {
+            $0.redo.contains(where: lacking.contains)
+        }
+        // The placement adds warnings of its own, about the deletions that it has not repeated.
+        outcome.warnings = (answers.last?.warnings ?? []).filter { !history.ledger.warnings.contains($0) }
+    }
+
+    /// What a released command says of the lost writes that narrow. Nil if there are none.
+    private func text(ofWarnings outcome: Outcome) -> String? {
+        guard !outcome.warnings.isEmpty else { return nil }
+        let lines = outcome.warnings.map { "WARNING: not repeated, and may have taken access away: \($0)" }
+        let advice =
+            outcome.stage == .open
+            ? "placement \(placement) serves without these changes: make them again now, and then run `claviger "
+                + "placement open \(placement)`. With --hold, a restore or a recovery serves only operators until then"
+            : "make these changes again before you open placement \(placement)"
+        return (lines + [advice]).joined(separator: "\n")
     }
 
     private func warning(about skipped: [LostChange]) -> String {
@@ -163,8 +236,11 @@ package struct LossReport {
     }
 
     /// Asks the directory for its revocations and nodes, if there are any files. Throws if a redo could not revoke.
+    /// `history` is that of the state of `origin`, and `saved` the trail of the directory that a backup brings along.
+    /// An open placement has no origin, so only records with a mark count for it.
     package init(
-        _ evidence: AuditEvidence, after origin: Restoration.Origin, redoes: Bool, _ client: FailoverClient
+        _ evidence: AuditEvidence, after origin: Restoration.Origin?, beside history: KnownHistory,
+        restoring saved: Trail = Trail(), redoes: Bool, _ client: FailoverClient
     ) async throws {
         guard !evidence.files.isEmpty else {
             self.init(evidence, changes: [], reach: [], redoes: redoes)
@@ -173,9 +249,22 @@ package struct LossReport {
         let revoked = try await client.revocations().entries.map(\.subject)
         let lostRevocations = evidence.lostRevocations(revoked: revoked)
         if redoes { try await Self.rehearse(lostRevocations.compactMap(\.revokes), client) }
-        let changes = evidence.changes(after: origin) + lostRevocations
-        var reach = evidence.reach(after: origin.time, backup: origin.backup, in: try await client.describeFederation())
+        let federation = try await client.describeFederation()
+        let directory = Trail(federation.directoryTrail)
+        let known = history.restoring(directory: saved, into: directory)
+        var reach = evidence.reach(after: origin?.time ?? 0, backup: origin?.backup ?? "", in: federation)
+        guard let origin else {
+            if evidence.hasUnmarkedWrites {
+                reach.append("writes below feature level 6 have no mark, so they are not judged for an open placement")
+            }
+            let changes = evidence.lostChanges(beside: known, directory: directory) + lostRevocations
+            self.init(evidence, changes: changes, reach: reach, redoes: redoes)
+            return
+        }
         if let caveat = evidence.caveat(about: origin) { reach.append(caveat) }
+        let changes =
+            evidence.changes(after: origin, beside: known) + lostRevocations
+            + evidence.narrowingDirectoryChanges(after: origin, beside: known, directory: directory)
         self.init(evidence, changes: changes, reach: reach, redoes: redoes)
     }
 

@@ -1,7 +1,10 @@
+import AuditFormats
 import Bytes
 import KeyModel
 
-/// Which lost writes `--redo` repeats. It reads the records of every release since 0.2.
+/// Which lost writes `--redo` repeats, for records without a mark: those of 0.2 and 0.3, and of feature levels below 6.
+///
+/// This is frozen. A new command says what a redo must do in `Redo`.
 enum RedoPlan {
     /// The changes that repeat each of the writes, which are in the order of their time.
     static func steps(for writes: [AuditLine]) -> [[RepeatedChange]] {
@@ -37,7 +40,7 @@ enum RedoPlan {
             case "disableKey": steps[place] = [.disableKey(key)]
             case "deactivateKey": steps[place] = [change(line.keyVersion, .deactivated)]
             case "compromiseKey": steps[place] = [change(line.keyVersion, .compromised)]
-            case "revokeGrant": steps[place] = revokedGrant(in: line.effect, of: key).map { [$0] } ?? []
+            case "revokeGrant": steps[place] = revokedGrant(in: line, of: key).map { [$0] } ?? []
             case "exportKey" where line.outcome == "ok": steps[place] = export(in: line, of: key).map { [$0] } ?? []
             case "scheduleDestruction":
                 steps[place] = scheduledVersions(in: line).map { change($0, .scheduledForDestruction) }
@@ -59,6 +62,33 @@ enum RedoPlan {
         }
         return steps
     }
+
+    /// Whether the write may have taken access away in a way that no step repeats.
+    static func narrows(_ line: AuditLine) -> Bool {
+        guard !line.changesOnlyLeases else { return false }
+        if line.placement.isEmpty { return line.narrowsInDirectory }
+        if line.changesResources {
+            // A record does not tell a new resource from new terms.
+            return line.typedEffect.clauses.contains { clause in
+                switch clause {
+                case .resource(.put(let put)): Self.kindsWithTerms.contains(put.kind)
+                case .resource(.cutShort): true
+                default: false
+                }
+            }
+        }
+        return switch line.action {
+        case "cancelDestruction", "putPolicy", "setApprovers", "setKeyFloor", "tagKey", "setLimit", "publishKey",
+            "pullKeys", "revokePublication", "deleteSecret":
+            true
+        case "manageEpochs", "destroyKey": note(on: line) != nil
+        default: false
+        }
+    }
+
+    private static let kindsWithTerms = [
+        "login-method", "login-role", "login-keys", "kmip-binding", "partner", "cluster-records", "kv-rule",
+    ]
 
     /// What a person must see to, since no redo does.
     static func note(on line: AuditLine) -> String? {
@@ -136,11 +166,9 @@ enum RedoPlan {
         return numbers.map { .changeVersion(key, KeyVersionNumber($0), kind, at: time) }
     }
 
-    /// Reads `grant:ID revoked`. What follows a semicolon are notes.
-    private static func revokedGrant(in effect: String, of key: KeyID) -> RepeatedChange? {
-        let words = effect.prefix { $0 != ";" }.split { $0 == ":" || $0 == " " }
-        guard words.count == 3, words[0] == "grant" else { return nil }
-        return RepeatedChange(text: RepeatedChange.revokeGrant(key, id: String(words[1])).text)
+    private static func revokedGrant(in line: AuditLine, of key: KeyID) -> RepeatedChange? {
+        guard case .access(.grantRevoked(let id))? = line.typedEffect.clauses.first else { return nil }
+        return RepeatedChange(text: RepeatedChange.revokeGrant(key, id: id).text)
     }
 
     /// Reads `version 1 destroyed, version 3 destroyed` and `7 versions from 1 to 7 destroyed`. Nil where the effect
@@ -163,9 +191,36 @@ extension AuditLine {
     /// Whether the record is that of a write to resources.
     var changesResources: Bool { effect.hasPrefix(ResourceChange.effectPrefix) }
 
+    /// The policies of the federation that the record stores or deletes.
+    var changedPolicies: [String] {
+        switch typedEffect.clauses.last(where: \.isAboutPolicy) {
+        case .access(.policyStored(let name))?, .access(.policyDeleted(let name))?: [name]
+        default: []
+        }
+    }
+
+    /// A topology can change the operators, and the rule of a placement.
+    fileprivate var narrowsInDirectory: Bool {
+        if !changedPolicies.isEmpty { return true }
+        return switch typedEffect.clauses.first {
+        case .federation(.nodeRemoved)?: true
+        case .federation(.topologyApplied(let changes))?: changes > 0
+        default: false
+        }
+    }
+
     /// Nil unless the record is that of `subscription remove`.
     fileprivate var removedSubscription: ResourceID? {
         guard action == "destroyKey", effect.hasPrefix(KeyModel.PublicationCommand.removalEffect) else { return nil }
         return (try? KeyName(parsing: "\(placement)/\(tenant)/\(keyName)")).map(Subscription.id(of:))
+    }
+}
+
+extension AuditEffect {
+    fileprivate var isAboutPolicy: Bool {
+        switch self {
+        case .access(.policyStored), .access(.policyDeleted): true
+        default: false
+        }
     }
 }

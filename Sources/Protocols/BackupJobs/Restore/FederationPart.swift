@@ -1,6 +1,8 @@
 package import Administration
 import ClientAPI
 import Files
+import HistoryMessages
+package import KeyModel
 import ProgramSupport
 
 /// What a restore does with the revocations, policies and topology that a backup has of its federation.
@@ -37,6 +39,11 @@ package struct FederationPart: Encodable, Sendable {
         policies = message.policies.map(\.name)
         installsPolicies = message.installsPolicies
     }
+
+    /// The writes of the directory that the backup has.
+    package var trail: Trail { Trail(message.trail) }
+    /// The date of the backup, in milliseconds since 1970.
+    var time: Int64 { message.time }
 
     package var text: String {
         var lines = ["\(revocations.count) certificate revocations are added, and none is removed"]

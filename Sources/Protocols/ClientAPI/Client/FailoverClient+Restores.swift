@@ -35,12 +35,13 @@ extension FailoverClient {
     /// Calls one of the methods that return the state of a restore.
     package func restoreState(
         of placement: String, _ method: RestoreMethod = .describeRestore, attempt: UInt64 = 0, changes: [String] = [],
-        timeout: TimeAmount? = nil
+        holds: Bool = false, timeout: TimeAmount? = nil
     ) async throws(ClientError) -> Claviger_V1_RestoreState {
         var request = Claviger_V1_RestoreStageRequest()
         request.placement = placement
         request.attempt = attempt
         request.changes = changes
+        request.hold = holds
         request.idempotencyKey = Data(Self.newIdempotencyKey())
         guard let timeout else {
             let isWrite = !method.changesNothing

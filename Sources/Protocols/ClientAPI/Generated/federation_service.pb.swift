@@ -412,9 +412,21 @@ package nonisolated struct Claviger_V1_DescribeFederationResponse: Sendable {
   /// Incarnations only rise while this stays the same. Zero below feature level 5.
   package var lineage: UInt64 = 0
 
+  /// Where the directory's rows come from, as the answering node has them. Absent below feature level 6.
+  package var directoryTrail: Claviger_V1_Trail {
+    get {_directoryTrail ?? Claviger_V1_Trail()}
+    set {_directoryTrail = newValue}
+  }
+  /// Returns true if `directoryTrail` has been explicitly set.
+  package var hasDirectoryTrail: Bool {self._directoryTrail != nil}
+  /// Clears the value of `directoryTrail`. Subsequent reads from it will return its default value.
+  package mutating func clearDirectoryTrail() {self._directoryTrail = nil}
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
+
+  fileprivate var _directoryTrail: Claviger_V1_Trail? = nil
 }
 
 package nonisolated struct Claviger_V1_ApplyTopologyRequest: Sendable {
@@ -1574,7 +1586,7 @@ nonisolated extension Claviger_V1_Group: SwiftProtobuf.Message, SwiftProtobuf._M
 
 nonisolated extension Claviger_V1_DescribeFederationResponse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".DescribeFederationResponse"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}cluster_id\0\u{1}regions\0\u{1}nodes\0\u{1}placements\0\u{1}groups\0\u{3}answered_by\0\u{1}lineage\0\u{4}\u{2}copy_mark\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}cluster_id\0\u{1}regions\0\u{1}nodes\0\u{1}placements\0\u{1}groups\0\u{3}answered_by\0\u{1}lineage\0\u{3}directory_trail\0\u{3}copy_mark\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1589,6 +1601,7 @@ nonisolated extension Claviger_V1_DescribeFederationResponse: SwiftProtobuf.Mess
       case 5: try { try decoder.decodeRepeatedMessageField(value: &self.groups) }()
       case 6: try { try decoder.decodeSingularStringField(value: &self.answeredBy) }()
       case 7: try { try decoder.decodeSingularUInt64Field(value: &self.lineage) }()
+      case 8: try { try decoder.decodeSingularMessageField(value: &self._directoryTrail) }()
       case 9: try { try decoder.decodeSingularUInt64Field(value: &self.copyMark) }()
       default: break
       }
@@ -1596,6 +1609,10 @@ nonisolated extension Claviger_V1_DescribeFederationResponse: SwiftProtobuf.Mess
   }
 
   package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
     if !self.clusterID.isEmpty {
       try visitor.visitSingularStringField(value: self.clusterID, fieldNumber: 1)
     }
@@ -1617,6 +1634,9 @@ nonisolated extension Claviger_V1_DescribeFederationResponse: SwiftProtobuf.Mess
     if self.lineage != 0 {
       try visitor.visitSingularUInt64Field(value: self.lineage, fieldNumber: 7)
     }
+    try { if let v = self._directoryTrail {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 8)
+    } }()
     if self.copyMark != 0 {
       try visitor.visitSingularUInt64Field(value: self.copyMark, fieldNumber: 9)
     }
@@ -1632,6 +1652,7 @@ nonisolated extension Claviger_V1_DescribeFederationResponse: SwiftProtobuf.Mess
     if lhs.groups != rhs.groups {return false}
     if lhs.answeredBy != rhs.answeredBy {return false}
     if lhs.lineage != rhs.lineage {return false}
+    if lhs._directoryTrail != rhs._directoryTrail {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

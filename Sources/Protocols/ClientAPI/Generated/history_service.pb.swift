@@ -200,6 +200,9 @@ package nonisolated struct Claviger_V1_History: Sendable {
   /// Clears the value of `survivorEnd`. Subsequent reads from it will return its default value.
   package mutating func clearSurvivorEnd() {self._survivorEnd = nil}
 
+  /// RepeatWrites: the steps of the request that wait, because the placement lacks their key or version.
+  package var waitingSteps: [String] = []
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   /// What the placement has done about the writes of a mark that its trail lacks.
@@ -746,7 +749,7 @@ nonisolated extension Claviger_V1_RepeatWritesRequest.Write: SwiftProtobuf.Messa
 
 nonisolated extension Claviger_V1_History: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".History"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}feature_level\0\u{1}trail\0\u{1}branches\0\u{1}sources\0\u{1}warnings\0\u{3}warnings_raised\0\u{3}warnings_acknowledged\0\u{1}attempt\0\u{3}survivor_end\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}feature_level\0\u{1}trail\0\u{1}branches\0\u{1}sources\0\u{1}warnings\0\u{3}warnings_raised\0\u{3}warnings_acknowledged\0\u{1}attempt\0\u{3}survivor_end\0\u{4}\u{6}waiting_steps\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -763,6 +766,7 @@ nonisolated extension Claviger_V1_History: SwiftProtobuf.Message, SwiftProtobuf.
       case 7: try { try decoder.decodeSingularUInt64Field(value: &self.warningsAcknowledged) }()
       case 8: try { try decoder.decodeSingularUInt64Field(value: &self.attempt) }()
       case 9: try { try decoder.decodeSingularMessageField(value: &self._survivorEnd) }()
+      case 15: try { try decoder.decodeRepeatedStringField(value: &self.waitingSteps) }()
       default: break
       }
     }
@@ -800,6 +804,9 @@ nonisolated extension Claviger_V1_History: SwiftProtobuf.Message, SwiftProtobuf.
     try { if let v = self._survivorEnd {
       try visitor.visitSingularMessageField(value: v, fieldNumber: 9)
     } }()
+    if !self.waitingSteps.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.waitingSteps, fieldNumber: 15)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -813,6 +820,7 @@ nonisolated extension Claviger_V1_History: SwiftProtobuf.Message, SwiftProtobuf.
     if lhs.warningsAcknowledged != rhs.warningsAcknowledged {return false}
     if lhs.attempt != rhs.attempt {return false}
     if lhs._survivorEnd != rhs._survivorEnd {return false}
+    if lhs.waitingSteps != rhs.waitingSteps {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -189,6 +189,16 @@ package nonisolated struct Claviger_V1_RecoverResponse: @unchecked Sendable {
     set {_uniqueStorage()._nonVoters = newValue}
   }
 
+  /// The trail and the branches that the answering node has applied. Empty below feature level 6.
+  package var history: Claviger_V1_History {
+    get {_storage._history ?? Claviger_V1_History()}
+    set {_uniqueStorage()._history = newValue}
+  }
+  /// Returns true if `history` has been explicitly set.
+  package var hasHistory: Bool {_storage._history != nil}
+  /// Clears the value of `history`. Subsequent reads from it will return its default value.
+  package mutating func clearHistory() {_uniqueStorage()._history = nil}
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package nonisolated struct Survivor: Sendable {
@@ -324,7 +334,7 @@ nonisolated extension Claviger_V1_RecoverRequest.Approval: SwiftProtobuf.Message
 
 nonisolated extension Claviger_V1_RecoverResponse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".RecoverResponse"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}group\0\u{1}survivors\0\u{1}lost\0\u{1}confirmed\0\u{1}request\0\u{1}threshold\0\u{3}approved_by\0\u{1}done\0\u{1}generation\0\u{3}backup_locations\0\u{1}revoked\0\u{3}last_command\0\u{3}knows_options\0\u{1}warnings\0\u{3}placements_in_need\0\u{1}returned\0\u{1}voters\0\u{3}non_voters\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}group\0\u{1}survivors\0\u{1}lost\0\u{1}confirmed\0\u{1}request\0\u{1}threshold\0\u{3}approved_by\0\u{1}done\0\u{1}generation\0\u{3}backup_locations\0\u{1}revoked\0\u{3}last_command\0\u{3}knows_options\0\u{1}warnings\0\u{3}placements_in_need\0\u{1}returned\0\u{1}voters\0\u{3}non_voters\0\u{2}\u{7}history\0")
 
   fileprivate class _StorageClass {
     var _group: UInt64 = 0
@@ -345,6 +355,7 @@ nonisolated extension Claviger_V1_RecoverResponse: SwiftProtobuf.Message, SwiftP
     var _returned: [String] = []
     var _voters: [String] = []
     var _nonVoters: [String] = []
+    var _history: Claviger_V1_History? = nil
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -373,6 +384,7 @@ nonisolated extension Claviger_V1_RecoverResponse: SwiftProtobuf.Message, SwiftP
       _returned = source._returned
       _voters = source._voters
       _nonVoters = source._nonVoters
+      _history = source._history
     }
   }
 
@@ -409,6 +421,7 @@ nonisolated extension Claviger_V1_RecoverResponse: SwiftProtobuf.Message, SwiftP
         case 16: try { try decoder.decodeRepeatedStringField(value: &_storage._returned) }()
         case 17: try { try decoder.decodeRepeatedStringField(value: &_storage._voters) }()
         case 18: try { try decoder.decodeRepeatedStringField(value: &_storage._nonVoters) }()
+        case 25: try { try decoder.decodeSingularMessageField(value: &_storage._history) }()
         default: break
         }
       }
@@ -417,6 +430,10 @@ nonisolated extension Claviger_V1_RecoverResponse: SwiftProtobuf.Message, SwiftP
 
   package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
     try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every if/case branch local when no optimizations
+      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+      // https://github.com/apple/swift-protobuf/issues/1182
       if _storage._group != 0 {
         try visitor.visitSingularUInt64Field(value: _storage._group, fieldNumber: 1)
       }
@@ -471,6 +488,9 @@ nonisolated extension Claviger_V1_RecoverResponse: SwiftProtobuf.Message, SwiftP
       if !_storage._nonVoters.isEmpty {
         try visitor.visitRepeatedStringField(value: _storage._nonVoters, fieldNumber: 18)
       }
+      try { if let v = _storage._history {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 25)
+      } }()
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -498,6 +518,7 @@ nonisolated extension Claviger_V1_RecoverResponse: SwiftProtobuf.Message, SwiftP
         if _storage._returned != rhs_storage._returned {return false}
         if _storage._voters != rhs_storage._voters {return false}
         if _storage._nonVoters != rhs_storage._nonVoters {return false}
+        if _storage._history != rhs_storage._history {return false}
         return true
       }
       if !storagesAreEqual {return false}

@@ -149,6 +149,19 @@ package nonisolated struct Claviger_V1_RestoredFederation: Sendable {
   /// Whether this federation is a copy after the restore, which then fences no disk.
   package var isCopy: Bool = false
 
+  /// The writes of the directory that the backup has. Absent if it was made below feature level 6.
+  package var trail: Claviger_V1_Trail {
+    get {_trail ?? Claviger_V1_Trail()}
+    set {_trail = newValue}
+  }
+  /// Returns true if `trail` has been explicitly set.
+  package var hasTrail: Bool {self._trail != nil}
+  /// Clears the value of `trail`. Subsequent reads from it will return its default value.
+  package mutating func clearTrail() {self._trail = nil}
+
+  /// The date of the backup.
+  package var time: Int64 = 0
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package nonisolated struct Policy: Sendable {
@@ -167,60 +180,118 @@ package nonisolated struct Claviger_V1_RestoredFederation: Sendable {
   }
 
   package init() {}
+
+  fileprivate var _trail: Claviger_V1_Trail? = nil
 }
 
-package nonisolated struct Claviger_V1_StartRestoreRequest: Sendable {
+package nonisolated struct Claviger_V1_StartRestoreRequest: @unchecked Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  package var manifest: Data = Data()
+  package var manifest: Data {
+    get {_storage._manifest}
+    set {_uniqueStorage()._manifest = newValue}
+  }
 
-  package var shares: [Data] = []
+  package var shares: [Data] {
+    get {_storage._shares}
+    set {_uniqueStorage()._shares = newValue}
+  }
 
   /// Makes every check of the real run, opens the versions, and changes nothing.
-  package var rehearsal: Bool = false
+  package var rehearsal: Bool {
+    get {_storage._rehearsal}
+    set {_uniqueStorage()._rehearsal = newValue}
+  }
 
   /// StartRestore: the stages that follow the last chunk.
-  package var redo: Bool = false
+  package var redo: Bool {
+    get {_storage._redo}
+    set {_uniqueStorage()._redo = newValue}
+  }
 
-  package var hold: Bool = false
+  package var hold: Bool {
+    get {_storage._hold}
+    set {_uniqueStorage()._hold = newValue}
+  }
 
   /// StartRestore: gives up a restore or a recovery that has not opened yet.
-  package var replace: Bool = false
+  package var replace: Bool {
+    get {_storage._replace}
+    set {_uniqueStorage()._replace = newValue}
+  }
 
   /// StartRestore: one above the highest restore generation among the backups at the location.
-  package var generation: UInt64 = 0
+  package var generation: UInt64 {
+    get {_storage._generation}
+    set {_uniqueStorage()._generation = newValue}
+  }
 
   /// StartPartialRestore: the second and third part of a key's name. Without a key, all keys of the tenant.
-  package var tenant: String = String()
+  package var tenant: String {
+    get {_storage._tenant}
+    set {_uniqueStorage()._tenant = newValue}
+  }
 
-  package var key: String = String()
+  package var key: String {
+    get {_storage._key}
+    set {_uniqueStorage()._key = newValue}
+  }
 
   /// StartRestore: subjects that the backup revokes and that are not to be revoked again.
-  package var skipRevocations: [String] = []
+  package var skipRevocations: [String] {
+    get {_storage._skipRevocations}
+    set {_uniqueStorage()._skipRevocations = newValue}
+  }
 
   /// StartPartialRestore: changes as for RepeatChanges, at most 256 KiB. They are made to what the restore adds.
-  package var changes: [String] = []
+  package var changes: [String] {
+    get {_storage._changes}
+    set {_uniqueStorage()._changes = newValue}
+  }
+
+  /// StartRestore: policies of the federation that the backup has and that are not to be installed.
+  package var skipPolicies: [String] {
+    get {_storage._skipPolicies}
+    set {_uniqueStorage()._skipPolicies = newValue}
+  }
 
   /// StartRestore: this federation is a copy of the backup's, which may still run. Needs feature level 6.
-  package var asCopy: Bool = false
+  package var asCopy: Bool {
+    get {_storage._asCopy}
+    set {_uniqueStorage()._asCopy = newValue}
+  }
 
   /// StartRestore with replace, from feature level 6 on: any rows give way, also those of an open placement. They become
   /// a remnant first.
-  package var giveWay: Bool = false
+  package var giveWay: Bool {
+    get {_storage._giveWay}
+    set {_uniqueStorage()._giveWay = newValue}
+  }
 
   /// StartRestore, from feature level 6 on: a remnant as NODE/ID, in place of a manifest. Its chunks are asked for by
   /// their numbers, and stay empty.
-  package var remnant: String = String()
+  package var remnant: String {
+    get {_storage._remnant}
+    set {_uniqueStorage()._remnant = newValue}
+  }
 
-  package var placement: String = String()
+  package var placement: String {
+    get {_storage._placement}
+    set {_uniqueStorage()._placement = newValue}
+  }
 
-  package var approvals: [Claviger_V1_RemnantApproval] = []
+  package var approvals: [Claviger_V1_RemnantApproval] {
+    get {_storage._approvals}
+    set {_uniqueStorage()._approvals = newValue}
+  }
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
+
+  fileprivate var _storage = _StorageClass.defaultInstance
 }
 
 package nonisolated struct Claviger_V1_StartRestoreResponse: Sendable {
@@ -274,6 +345,9 @@ package nonisolated struct Claviger_V1_RestoreStageRequest: Sendable {
   /// RepeatChanges, at most 960 bytes in all, with two counted between them: "disable KEYID", "revoke KEYID GRANT", or
   /// "deactivated", "compromised", "scheduled" or "destroyed" before "KEYID VERSION TIME". Version 0 stands for all.
   package var changes: [String] = []
+
+  /// RepeatChanges: makes the stage held follow the stage redoing. Nodes before 0.4 ignore it.
+  package var hold: Bool = false
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -605,7 +679,7 @@ nonisolated extension Claviger_V1_RestoredProtections: SwiftProtobuf.Message, Sw
 
 nonisolated extension Claviger_V1_RestoredFederation: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".RestoredFederation"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}revocations\0\u{1}policies\0\u{3}installs_policies\0\u{1}topology\0\u{3}is_of_other_federation\0\u{3}is_copy\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}revocations\0\u{1}policies\0\u{3}installs_policies\0\u{1}topology\0\u{3}is_of_other_federation\0\u{3}is_copy\0\u{1}trail\0\u{1}time\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -619,12 +693,18 @@ nonisolated extension Claviger_V1_RestoredFederation: SwiftProtobuf.Message, Swi
       case 4: try { try decoder.decodeSingularStringField(value: &self.topology) }()
       case 5: try { try decoder.decodeSingularBoolField(value: &self.isOfOtherFederation) }()
       case 6: try { try decoder.decodeSingularBoolField(value: &self.isCopy) }()
+      case 7: try { try decoder.decodeSingularMessageField(value: &self._trail) }()
+      case 8: try { try decoder.decodeSingularInt64Field(value: &self.time) }()
       default: break
       }
     }
   }
 
   package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
     if !self.revocations.isEmpty {
       try visitor.visitRepeatedStringField(value: self.revocations, fieldNumber: 1)
     }
@@ -643,6 +723,12 @@ nonisolated extension Claviger_V1_RestoredFederation: SwiftProtobuf.Message, Swi
     if self.isCopy != false {
       try visitor.visitSingularBoolField(value: self.isCopy, fieldNumber: 6)
     }
+    try { if let v = self._trail {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 7)
+    } }()
+    if self.time != 0 {
+      try visitor.visitSingularInt64Field(value: self.time, fieldNumber: 8)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -653,6 +739,8 @@ nonisolated extension Claviger_V1_RestoredFederation: SwiftProtobuf.Message, Swi
     if lhs.topology != rhs.topology {return false}
     if lhs.isOfOtherFederation != rhs.isOfOtherFederation {return false}
     if lhs.isCopy != rhs.isCopy {return false}
+    if lhs._trail != rhs._trail {return false}
+    if lhs.time != rhs.time {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -695,104 +783,177 @@ nonisolated extension Claviger_V1_RestoredFederation.Policy: SwiftProtobuf.Messa
 
 nonisolated extension Claviger_V1_StartRestoreRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".StartRestoreRequest"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}manifest\0\u{1}shares\0\u{1}rehearsal\0\u{1}redo\0\u{1}hold\0\u{1}replace\0\u{1}generation\0\u{1}tenant\0\u{1}key\0\u{3}skip_revocations\0\u{1}changes\0\u{3}as_copy\0\u{3}give_way\0\u{1}remnant\0\u{1}placement\0\u{1}approvals\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}manifest\0\u{1}shares\0\u{1}rehearsal\0\u{1}redo\0\u{1}hold\0\u{1}replace\0\u{1}generation\0\u{1}tenant\0\u{1}key\0\u{3}skip_revocations\0\u{1}changes\0\u{3}as_copy\0\u{3}give_way\0\u{1}remnant\0\u{1}placement\0\u{1}approvals\0\u{3}skip_policies\0")
+
+  fileprivate class _StorageClass {
+    var _manifest: Data = Data()
+    var _shares: [Data] = []
+    var _rehearsal: Bool = false
+    var _redo: Bool = false
+    var _hold: Bool = false
+    var _replace: Bool = false
+    var _generation: UInt64 = 0
+    var _tenant: String = String()
+    var _key: String = String()
+    var _skipRevocations: [String] = []
+    var _changes: [String] = []
+    var _skipPolicies: [String] = []
+    var _asCopy: Bool = false
+    var _giveWay: Bool = false
+    var _remnant: String = String()
+    var _placement: String = String()
+    var _approvals: [Claviger_V1_RemnantApproval] = []
+
+      // This property is used as the initial default value for new instances of the type.
+      // The type itself is protecting the reference to its storage via CoW semantics.
+      // This will force a copy to be made of this reference when the first mutation occurs;
+      // hence, it is safe to mark this as `nonisolated(unsafe)`.
+      static nonisolated(unsafe) let defaultInstance = _StorageClass()
+
+    private init() {}
+
+    init(copying source: _StorageClass) {
+      _manifest = source._manifest
+      _shares = source._shares
+      _rehearsal = source._rehearsal
+      _redo = source._redo
+      _hold = source._hold
+      _replace = source._replace
+      _generation = source._generation
+      _tenant = source._tenant
+      _key = source._key
+      _skipRevocations = source._skipRevocations
+      _changes = source._changes
+      _skipPolicies = source._skipPolicies
+      _asCopy = source._asCopy
+      _giveWay = source._giveWay
+      _remnant = source._remnant
+      _placement = source._placement
+      _approvals = source._approvals
+    }
+  }
+
+  fileprivate mutating func _uniqueStorage() -> _StorageClass {
+    if !isKnownUniquelyReferenced(&_storage) {
+      _storage = _StorageClass(copying: _storage)
+    }
+    return _storage
+  }
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    while let fieldNumber = try decoder.nextFieldNumber() {
-      // The use of inline closures is to circumvent an issue where the compiler
-      // allocates stack space for every case branch when no optimizations are
-      // enabled. https://github.com/apple/swift-protobuf/issues/1034
-      switch fieldNumber {
-      case 1: try { try decoder.decodeSingularBytesField(value: &self.manifest) }()
-      case 2: try { try decoder.decodeRepeatedBytesField(value: &self.shares) }()
-      case 3: try { try decoder.decodeSingularBoolField(value: &self.rehearsal) }()
-      case 4: try { try decoder.decodeSingularBoolField(value: &self.redo) }()
-      case 5: try { try decoder.decodeSingularBoolField(value: &self.hold) }()
-      case 6: try { try decoder.decodeSingularBoolField(value: &self.replace) }()
-      case 7: try { try decoder.decodeSingularUInt64Field(value: &self.generation) }()
-      case 8: try { try decoder.decodeSingularStringField(value: &self.tenant) }()
-      case 9: try { try decoder.decodeSingularStringField(value: &self.key) }()
-      case 10: try { try decoder.decodeRepeatedStringField(value: &self.skipRevocations) }()
-      case 11: try { try decoder.decodeRepeatedStringField(value: &self.changes) }()
-      case 12: try { try decoder.decodeSingularBoolField(value: &self.asCopy) }()
-      case 13: try { try decoder.decodeSingularBoolField(value: &self.giveWay) }()
-      case 14: try { try decoder.decodeSingularStringField(value: &self.remnant) }()
-      case 15: try { try decoder.decodeSingularStringField(value: &self.placement) }()
-      case 16: try { try decoder.decodeRepeatedMessageField(value: &self.approvals) }()
-      default: break
+    _ = _uniqueStorage()
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      while let fieldNumber = try decoder.nextFieldNumber() {
+        // The use of inline closures is to circumvent an issue where the compiler
+        // allocates stack space for every case branch when no optimizations are
+        // enabled. https://github.com/apple/swift-protobuf/issues/1034
+        switch fieldNumber {
+        case 1: try { try decoder.decodeSingularBytesField(value: &_storage._manifest) }()
+        case 2: try { try decoder.decodeRepeatedBytesField(value: &_storage._shares) }()
+        case 3: try { try decoder.decodeSingularBoolField(value: &_storage._rehearsal) }()
+        case 4: try { try decoder.decodeSingularBoolField(value: &_storage._redo) }()
+        case 5: try { try decoder.decodeSingularBoolField(value: &_storage._hold) }()
+        case 6: try { try decoder.decodeSingularBoolField(value: &_storage._replace) }()
+        case 7: try { try decoder.decodeSingularUInt64Field(value: &_storage._generation) }()
+        case 8: try { try decoder.decodeSingularStringField(value: &_storage._tenant) }()
+        case 9: try { try decoder.decodeSingularStringField(value: &_storage._key) }()
+        case 10: try { try decoder.decodeRepeatedStringField(value: &_storage._skipRevocations) }()
+        case 11: try { try decoder.decodeRepeatedStringField(value: &_storage._changes) }()
+        case 12: try { try decoder.decodeSingularBoolField(value: &_storage._asCopy) }()
+        case 13: try { try decoder.decodeSingularBoolField(value: &_storage._giveWay) }()
+        case 14: try { try decoder.decodeSingularStringField(value: &_storage._remnant) }()
+        case 15: try { try decoder.decodeSingularStringField(value: &_storage._placement) }()
+        case 16: try { try decoder.decodeRepeatedMessageField(value: &_storage._approvals) }()
+        case 17: try { try decoder.decodeRepeatedStringField(value: &_storage._skipPolicies) }()
+        default: break
+        }
       }
     }
   }
 
   package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    if !self.manifest.isEmpty {
-      try visitor.visitSingularBytesField(value: self.manifest, fieldNumber: 1)
-    }
-    if !self.shares.isEmpty {
-      try visitor.visitRepeatedBytesField(value: self.shares, fieldNumber: 2)
-    }
-    if self.rehearsal != false {
-      try visitor.visitSingularBoolField(value: self.rehearsal, fieldNumber: 3)
-    }
-    if self.redo != false {
-      try visitor.visitSingularBoolField(value: self.redo, fieldNumber: 4)
-    }
-    if self.hold != false {
-      try visitor.visitSingularBoolField(value: self.hold, fieldNumber: 5)
-    }
-    if self.replace != false {
-      try visitor.visitSingularBoolField(value: self.replace, fieldNumber: 6)
-    }
-    if self.generation != 0 {
-      try visitor.visitSingularUInt64Field(value: self.generation, fieldNumber: 7)
-    }
-    if !self.tenant.isEmpty {
-      try visitor.visitSingularStringField(value: self.tenant, fieldNumber: 8)
-    }
-    if !self.key.isEmpty {
-      try visitor.visitSingularStringField(value: self.key, fieldNumber: 9)
-    }
-    if !self.skipRevocations.isEmpty {
-      try visitor.visitRepeatedStringField(value: self.skipRevocations, fieldNumber: 10)
-    }
-    if !self.changes.isEmpty {
-      try visitor.visitRepeatedStringField(value: self.changes, fieldNumber: 11)
-    }
-    if self.asCopy != false {
-      try visitor.visitSingularBoolField(value: self.asCopy, fieldNumber: 12)
-    }
-    if self.giveWay != false {
-      try visitor.visitSingularBoolField(value: self.giveWay, fieldNumber: 13)
-    }
-    if !self.remnant.isEmpty {
-      try visitor.visitSingularStringField(value: self.remnant, fieldNumber: 14)
-    }
-    if !self.placement.isEmpty {
-      try visitor.visitSingularStringField(value: self.placement, fieldNumber: 15)
-    }
-    if !self.approvals.isEmpty {
-      try visitor.visitRepeatedMessageField(value: self.approvals, fieldNumber: 16)
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      if !_storage._manifest.isEmpty {
+        try visitor.visitSingularBytesField(value: _storage._manifest, fieldNumber: 1)
+      }
+      if !_storage._shares.isEmpty {
+        try visitor.visitRepeatedBytesField(value: _storage._shares, fieldNumber: 2)
+      }
+      if _storage._rehearsal != false {
+        try visitor.visitSingularBoolField(value: _storage._rehearsal, fieldNumber: 3)
+      }
+      if _storage._redo != false {
+        try visitor.visitSingularBoolField(value: _storage._redo, fieldNumber: 4)
+      }
+      if _storage._hold != false {
+        try visitor.visitSingularBoolField(value: _storage._hold, fieldNumber: 5)
+      }
+      if _storage._replace != false {
+        try visitor.visitSingularBoolField(value: _storage._replace, fieldNumber: 6)
+      }
+      if _storage._generation != 0 {
+        try visitor.visitSingularUInt64Field(value: _storage._generation, fieldNumber: 7)
+      }
+      if !_storage._tenant.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._tenant, fieldNumber: 8)
+      }
+      if !_storage._key.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._key, fieldNumber: 9)
+      }
+      if !_storage._skipRevocations.isEmpty {
+        try visitor.visitRepeatedStringField(value: _storage._skipRevocations, fieldNumber: 10)
+      }
+      if !_storage._changes.isEmpty {
+        try visitor.visitRepeatedStringField(value: _storage._changes, fieldNumber: 11)
+      }
+      if _storage._asCopy != false {
+        try visitor.visitSingularBoolField(value: _storage._asCopy, fieldNumber: 12)
+      }
+      if _storage._giveWay != false {
+        try visitor.visitSingularBoolField(value: _storage._giveWay, fieldNumber: 13)
+      }
+      if !_storage._remnant.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._remnant, fieldNumber: 14)
+      }
+      if !_storage._placement.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._placement, fieldNumber: 15)
+      }
+      if !_storage._approvals.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._approvals, fieldNumber: 16)
+      }
+      if !_storage._skipPolicies.isEmpty {
+        try visitor.visitRepeatedStringField(value: _storage._skipPolicies, fieldNumber: 17)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   package static func ==(lhs: Claviger_V1_StartRestoreRequest, rhs: Claviger_V1_StartRestoreRequest) -> Bool {
-    if lhs.manifest != rhs.manifest {return false}
-    if lhs.shares != rhs.shares {return false}
-    if lhs.rehearsal != rhs.rehearsal {return false}
-    if lhs.redo != rhs.redo {return false}
-    if lhs.hold != rhs.hold {return false}
-    if lhs.replace != rhs.replace {return false}
-    if lhs.generation != rhs.generation {return false}
-    if lhs.tenant != rhs.tenant {return false}
-    if lhs.key != rhs.key {return false}
-    if lhs.skipRevocations != rhs.skipRevocations {return false}
-    if lhs.changes != rhs.changes {return false}
-    if lhs.asCopy != rhs.asCopy {return false}
-    if lhs.giveWay != rhs.giveWay {return false}
-    if lhs.remnant != rhs.remnant {return false}
-    if lhs.placement != rhs.placement {return false}
-    if lhs.approvals != rhs.approvals {return false}
+    if lhs._storage !== rhs._storage {
+      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
+        let _storage = _args.0
+        let rhs_storage = _args.1
+        if _storage._manifest != rhs_storage._manifest {return false}
+        if _storage._shares != rhs_storage._shares {return false}
+        if _storage._rehearsal != rhs_storage._rehearsal {return false}
+        if _storage._redo != rhs_storage._redo {return false}
+        if _storage._hold != rhs_storage._hold {return false}
+        if _storage._replace != rhs_storage._replace {return false}
+        if _storage._generation != rhs_storage._generation {return false}
+        if _storage._tenant != rhs_storage._tenant {return false}
+        if _storage._key != rhs_storage._key {return false}
+        if _storage._skipRevocations != rhs_storage._skipRevocations {return false}
+        if _storage._changes != rhs_storage._changes {return false}
+        if _storage._skipPolicies != rhs_storage._skipPolicies {return false}
+        if _storage._asCopy != rhs_storage._asCopy {return false}
+        if _storage._giveWay != rhs_storage._giveWay {return false}
+        if _storage._remnant != rhs_storage._remnant {return false}
+        if _storage._placement != rhs_storage._placement {return false}
+        if _storage._approvals != rhs_storage._approvals {return false}
+        return true
+      }
+      if !storagesAreEqual {return false}
+    }
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -859,7 +1020,7 @@ nonisolated extension Claviger_V1_StartRestoreResponse: SwiftProtobuf.Message, S
 
 nonisolated extension Claviger_V1_RestoreStageRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".RestoreStageRequest"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}placement\0\u{1}attempt\0\u{3}idempotency_key\0\u{1}changes\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}placement\0\u{1}attempt\0\u{3}idempotency_key\0\u{1}changes\0\u{1}hold\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -871,6 +1032,7 @@ nonisolated extension Claviger_V1_RestoreStageRequest: SwiftProtobuf.Message, Sw
       case 2: try { try decoder.decodeSingularUInt64Field(value: &self.attempt) }()
       case 3: try { try decoder.decodeSingularBytesField(value: &self.idempotencyKey) }()
       case 4: try { try decoder.decodeRepeatedStringField(value: &self.changes) }()
+      case 5: try { try decoder.decodeSingularBoolField(value: &self.hold) }()
       default: break
       }
     }
@@ -889,6 +1051,9 @@ nonisolated extension Claviger_V1_RestoreStageRequest: SwiftProtobuf.Message, Sw
     if !self.changes.isEmpty {
       try visitor.visitRepeatedStringField(value: self.changes, fieldNumber: 4)
     }
+    if self.hold != false {
+      try visitor.visitSingularBoolField(value: self.hold, fieldNumber: 5)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -897,6 +1062,7 @@ nonisolated extension Claviger_V1_RestoreStageRequest: SwiftProtobuf.Message, Sw
     if lhs.attempt != rhs.attempt {return false}
     if lhs.idempotencyKey != rhs.idempotencyKey {return false}
     if lhs.changes != rhs.changes {return false}
+    if lhs.hold != rhs.hold {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

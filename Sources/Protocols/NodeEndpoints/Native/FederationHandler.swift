@@ -4,6 +4,7 @@ package import ClientAPI
 package import FederationOperations
 package import Files
 import FoundationEssentials
+import HistoryMessages
 package import KeyModel
 import KeyReplication
 package import NIOCore
@@ -128,6 +129,7 @@ package struct FederationHandler: NativeHandler {
         reply.copyMark = state.cluster?.copyMark ?? 0
         reply.answeredBy = federation.core.node
         reply.lineage = state.cluster?.lineage ?? 0
+        if let trail = state.cluster?.trail, trail.root != nil { reply.directoryTrail = trail.message }
         reply.regions = state.regions.map { region in
             var message = Claviger_V1_Region()
             message.name = region.name

@@ -24,6 +24,7 @@ package struct HistoryHandler: NativeHandler {
         let report = try await answer(HistoryMethod.allCases[call.methodIndex], call, in: call.context())
         var reply = report.history.message
         reply.featureLevel = report.featureLevel
+        reply.waitingSteps = report.waitingSteps.map(\.text)
         reply.attempt = report.restoration?.attempt ?? 0
         if let end = report.restoration?.survivorEnd { reply.survivorEnd = end.message }
         return try encode(reply)

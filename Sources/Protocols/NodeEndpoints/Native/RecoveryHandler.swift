@@ -1,5 +1,6 @@
 import ClientAPI
 import FoundationEssentials
+import HistoryMessages
 package import KeyModel
 import KeyReplication
 package import NIOCore
@@ -68,6 +69,7 @@ extension RecoveryPlan {
         message.backupLocations = backupLocations
         message.revoked = revoked
         message.lastCommand = lastCommandAt
+        message.history = history.message
         message.warnings = warnings
         message.placementsInNeed = placementsInNeed
         message.returned = returned

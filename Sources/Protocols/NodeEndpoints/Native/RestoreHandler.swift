@@ -1,6 +1,7 @@
 import ClientAPI
 import FederationOperations
 import FoundationEssentials
+import HistoryMessages
 package import KeyModel
 package import NIOCore
 package import RecoveryOperations
@@ -68,7 +69,7 @@ package struct RestoreHandler: NativeHandler {
             return restored.message
         case .describeRestore: return try await advance(call, in: context) { _ in .describe }
         case .abandonRestore: return try await advance(call, in: context) { _ in .abandon }
-        case .repeatChanges: return try await advance(call, in: context) { .redo($0.changes) }
+        case .repeatChanges: return try await advance(call, in: context) { .redo($0.changes, holds: $0.hold) }
         case .finishRedo: return try await advance(call, in: context) { _ in .finishRedo }
         case .openPlacement: return try await advance(call, in: context) { _ in .open }
         case .forgoRestore: return try await advance(call, in: context) { _ in .forgo }
@@ -83,6 +84,7 @@ package struct RestoreHandler: NativeHandler {
         }
         var options = RestoreOptions(request.rehearsal ? .rehearsal : .real, reach: reach)
         options.skippedRevocations = request.skipRevocations
+        options.skippedPolicies = request.skipPolicies
         options.opening = Restoration.Opening(redoes: request.redo, holds: request.hold)
         options.replaces = request.replace
         options.generation = request.generation
@@ -173,6 +175,8 @@ extension FinishedRestore {
         reply.federation.revocations = federation.revocations.map(\.subject)
         reply.federation.installsPolicies = federation.installsPolicies
         reply.federation.topology = federation.topology
+        if federation.trail.root != nil { reply.federation.trail = federation.trail.message }
+        reply.federation.time = federation.time
         reply.federation.isOfOtherFederation = federation.isOfOtherFederation
         reply.federation.isCopy = federation.isCopy
         reply.federation.policies = federation.policies.map { policy in

@@ -71,7 +71,7 @@ package struct PolicyService: Sendable {
                 if policy.document.isEmpty, !text.isEmpty { call.requireOwnRecord() }
             case .directory:
                 try FeatureLevel.require(FeatureLevel.guardedCommands, inForce: owner.featureLevel)
-                let written = try await core.proposer.proposeToDirectory(.putPolicy(policy), in: context)
+                let written = try await core.proposer.proposeToDirectory(.putPolicy(policy), call: &call)
                 if case .policy(let stored) = written.value {
                     call.record.notes = [.access(.policyGeneration(stored.version))]
                 }
@@ -131,7 +131,7 @@ package struct PolicyService: Sendable {
             case .directory:
                 call.record.notes = owner.policy(named: name).map { [.access(.policyGeneration($0.version))] } ?? []
                 token = try await core.proposer.proposeToDirectory(
-                    .deletePolicy(name: name), expectedGeneration: guarded, in: context
+                    .deletePolicy(name: name), expectedGeneration: guarded, call: &call
                 ).token
                 call.record.change = AuditedChange(seenByCallerAt: token)
             }

@@ -44,7 +44,7 @@ extension FederationService {
                     .federation(.plan(plan.lines)),
                 ]
             }
-            return try await self.carryOut(plan, in: context)
+            return try await self.carryOut(plan, call: &call)
         }
     }
 
@@ -65,7 +65,7 @@ extension FederationService {
             call.record.effect = .federation(isRehearsal ? .rehearsal : .nodeRemoved(node))
             try plan.confine(to: scope, as: .removal)
             if !isRehearsal, !plan.lines.isEmpty { call.record.notes = [.federation(.plan(plan.lines))] }
-            return isRehearsal ? plan : try await self.carryOut(plan, in: context)
+            return isRehearsal ? plan : try await self.carryOut(plan, call: &call)
         }
     }
 
@@ -101,19 +101,22 @@ extension FederationService {
         return try make(seen)
     }
 
-    private func carryOut(_ plan: TopologySteps, in context: RequestContext) async throws(KMSError) -> TopologySteps {
+    private func carryOut(_ plan: TopologySteps, call: inout Call) async throws(KMSError) -> TopologySteps {
         guard plan.obstacles.isEmpty else {
             throw KMSError(
                 reason: .topologyRefused,
                 "nothing was changed, because these changes are not possible: "
                     + "\(plan.obstacles.joined(separator: "; "))")
         }
+        let context = call.context
+        // A call that only waits has changed nothing.
+        if core.directory.featureLevel >= FeatureLevel.markedHistories { call.record.mark = .unwritten }
         var rest = plan
         let end = ContinuousClock.now + min(.seconds(1), context.remaining / 2)
         for step in plan.steps {
             switch step.action {
-            case .propose(let body): try await core.proposer.proposeToDirectory(body, in: context)
-            case .createGroup(let name, let replicas): try await createGroup(of: name, on: replicas, in: context)
+            case .propose(let body): try await core.proposer.proposeToDirectory(body, call: &call)
+            case .createGroup(let name, let replicas): try await createGroup(of: name, on: replicas, call: &call)
             case .close(let group): _ = await GroupReport.ask(about: group, closing: true, from: core)
             case .wait:
                 guard plan.caller.repeats || rest.steps.allSatisfy({ $0.action == .wait }) else {
@@ -130,13 +133,13 @@ extension FederationService {
     }
 
     /// Gives a new placement its group. Another caller may take the next id first.
-    private func createGroup(of name: PlacementName, on replicas: [UInt64], in context: RequestContext)
+    private func createGroup(of name: PlacementName, on replicas: [UInt64], call: inout Call)
         async throws(KMSError)
     {
         while case let state = directory, state.groups(of: name).isEmpty, let next = state.cluster?.nextGroup {
             do throws(KMSError) {
                 let group = DirectoryGroup(id: next, placement: name, replicas: replicas)
-                try await core.proposer.proposeToDirectory(.putGroup(group), in: context)
+                try await core.proposer.proposeToDirectory(.putGroup(group), call: &call)
             } catch {
                 guard error.code == .generationConflict || error.code == .alreadyExists else { throw error }
             }

@@ -11,6 +11,8 @@ package struct HistoryReport: Sendable {
     package var history: KnownHistory
     /// Nil while the placement is open.
     package let restoration: Restoration?
+    /// The steps of a redo that wait, because the placement lacks their key or version.
+    package var waitingSteps: [RedoStep] = []
 
     init(_ view: KeyView) {
         featureLevel = view.featureLevel
@@ -72,7 +74,14 @@ package struct HistoryService: Sendable {
             let (command, effect) = try Self.command(for: request)
             call.record.effect = .restore(effect)
             try await core.proposer.propose(.backup(.history(command)), idempotencyKey: idempotencyKey, call: &call)
-            return HistoryReport(runtime.view)
+            var report = HistoryReport(runtime.view)
+            if case .redo(let writes) = request {
+                let pending = Set(report.history.ledger.pendingSteps)
+                report.waitingSteps = writes.flatMap(\.steps).filter { step in
+                    pending.contains(step) && step.change.key != nil && !runtime.view.subscriptionKeeps(step.change)
+                }
+            }
+            return report
         }
     }
 

@@ -11,7 +11,7 @@ import Topology
 package struct FederationRestorePlan: Sendable {
     /// Those that the federation lacks.
     package var revocations: [Revocation] = []
-    /// Those of the backup, whether they are installed or not.
+    /// Those of the backup that the caller does not skip, whether they are installed or not.
     package var policies: [Policy] = []
     /// Only a directory that was set up anew and has no policy gets them.
     package var installsPolicies = false
@@ -21,6 +21,10 @@ package struct FederationRestorePlan: Sendable {
     package var isOfOtherFederation = false
     /// Whether this federation is a copy after the restore.
     package var isCopy = false
+    /// The writes of the directory that the backup has.
+    package var trail = Trail()
+    /// The date of the backup, in milliseconds since 1970.
+    package var time: Int64 = 0
     /// The stores of the federation that this one has replaced.
     var lostStores: [[UInt8]] = []
     /// Nil where the directory has nothing to note.
@@ -94,12 +98,13 @@ struct FederationRestore: Sendable {
         }
         var plan = FederationRestorePlan()
         plan.topology = image.topology
-        plan.policies = image.policies
+        plan.trail = image.trail
+        plan.policies = image.policies.filter { !options.skippedPolicies.contains($0.name) }
         plan.revocations = image.revocations.filter { !(listed + options.skippedRevocations).contains($0.subject) }
         let isNew = !image.isOf(cluster)
         plan.isOfOtherFederation = isNew
         let mayInstall = isNew && federation.directory.policies.isEmpty || cluster.restoringPolicies == backup
-        plan.installsPolicies = mayInstall && !image.policies.isEmpty
+        plan.installsPolicies = mayInstall && !plan.policies.isEmpty
         if isNew { plan.lostStores = image.stores }
         if !plan.revocations.isEmpty || isNew || !options.skippedRevocations.isEmpty {
             try require(.manageNodes, for: "its revocations", in: context)
@@ -167,8 +172,9 @@ struct FederationRestore: Sendable {
         }
         var last: UInt64?
         for step in steps {
-            last = try await core.proposer.proposeToDirectory(step.body, in: context).token.index
-            try await record(step.effects, as: step.action, of: step.body, in: context)
+            let index = try await core.proposer.proposeToDirectory(step.body, in: context).token.index
+            try await record(step.effects, as: step.action, of: step.body, at: index, in: context)
+            last = index
         }
         if let last { await awaitHolders(of: runtime, having: LogIndex(last), in: context) }
     }
@@ -185,13 +191,15 @@ struct FederationRestore: Sendable {
     }
 
     private func record(
-        _ effects: [AuditEffect], as action: Action, of body: DirectoryCommand.Body, in context: RequestContext
+        _ effects: [AuditEffect], as action: Action, of body: DirectoryCommand.Body, at index: UInt64,
+        in context: RequestContext
     ) async throws(KMSError) {
         let records = effects.map { effect in
             var record = core.begin(action, in: context).record
             record.decision = .allow
             record.rules = ["restore"]
             record.effect = effect
+            core.mark(&record, after: body, at: index)
             if case .restorePolicy(let policy, _, _) = body { record.attachText(of: policy) }
             return record
         }

@@ -109,6 +109,15 @@ actor RestoreJob {
         }
     }
 
+    /// Tells the ledger which writes of a former directory the backup has, so that a redo does not take them for lost.
+    func noteDirectoryWrites(in context: RequestContext) async throws {
+        guard view.featureLevel >= FeatureLevel.markedHistories, let saved = try federationImage()?.trail else {
+            return
+        }
+        let branches = saved.branches(beside: core.directory.state.cluster?.trail ?? Trail())
+        if !branches.isEmpty { try await propose(branches.map { .branch($0) }, in: context) }
+    }
+
     /// Wraps the items anew where the epoch turns over meanwhile, as it does after a restore was given up.
     private func load(_ items: [BackupItem], in context: RequestContext) async throws {
         while true {

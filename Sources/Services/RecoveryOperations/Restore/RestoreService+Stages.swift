@@ -7,8 +7,9 @@ package import ServiceCore
 package enum StageRequest: Sendable {
     case describe
     case abandon
-    /// Texts of `RepeatedChange`. A held placement is closed to everybody for them.
-    case redo([String])
+    /// Texts of `RepeatedChange`. A held placement is closed to everybody for them. With `holds`, the placement is
+    /// held after the redo.
+    case redo([String], holds: Bool = false)
     case finishRedo
     case open
     /// The placement is to await no restore.
@@ -52,9 +53,9 @@ extension RestoreService {
                 call.record.effect = .restore(.abandoned)
                 try await core.proposer.abandonRestore(
                     attempt, for: nil, at: runtime, idempotencyKey: idempotencyKey, call: &call)
-            case .redo(let texts):
+            case .redo(let texts, let holds):
                 let changes = try Self.changes(texts, limit: RepeatedChange.longestList)
-                try await closeIfHeld(runtime, attempt: attempt, call: &call)
+                try await closeForRedo(runtime, attempt: attempt, holds: holds, call: &call)
                 call.record.effect = .restore(.repeated(changes))
                 step = .redo(changes, attempt: attempt)
             case .finishRedo:
@@ -82,8 +83,7 @@ extension RestoreService {
     private static func lacks(_ change: RepeatedChange, _ view: KeyView) -> Bool {
         // A resource that is absent needs no deletion.
         guard let id = change.key else { return false }
-        // A subscription keeps the disabling of a copy that it has yet to pull.
-        if case .disableKey = change, view.subscriptions.contains(where: { $0.key == id }) { return false }
+        if view.subscriptionKeeps(change) { return false }
         guard let key = view.key(id)?.key else { return true }
         return change.version.map { key.version($0) == nil } ?? false
     }
@@ -98,12 +98,12 @@ extension RestoreService {
         return changes
     }
 
-    private func closeIfHeld(
-        _ runtime: PlacementRuntime, attempt: UInt64, call: inout Call
+    private func closeForRedo(
+        _ runtime: PlacementRuntime, attempt: UInt64, holds: Bool, call: inout Call
     ) async throws(KMSError) {
-        guard let held = runtime.view.placement?.restoration, held.stage == .held, held.attempt == attempt else {
-            return
-        }
+        guard let held = runtime.view.placement?.restoration, held.attempt == attempt,
+            held.stage == .held || held.stage == .redoing && holds && !held.holds
+        else { return }
         call.record.effect = .restore(.closedForRedo)
         let step = RestoreStep.close(held.origin, Restoration.Opening(redoes: true, holds: true))
         try await core.proposer.propose(.backup(.restoration(step)), idempotencyKey: [], call: &call)
@@ -120,5 +120,13 @@ extension RestoreService {
             let isRecovery = runtime.view.placement?.restoration?.origin.isRecovery == true
             try authorize(isRecovery ? .recoverPlacement : .restoreBackup, at: runtime, call: &call)
         }
+    }
+}
+
+extension KeyView {
+    /// Whether the change disables a copy that a subscription has yet to pull, and so keeps disabled.
+    func subscriptionKeeps(_ change: RepeatedChange) -> Bool {
+        guard case .disableKey(let id) = change else { return false }
+        return subscriptions.contains { $0.key == id }
     }
 }

@@ -26,6 +26,8 @@ package struct RestoreOptions: Sendable {
     package var generation: UInt64 = 0
     /// Subjects that the backup revokes and that are not to be revoked again.
     package var skippedRevocations: [String] = []
+    /// Policies of the backup's federation that a later write has changed.
+    package var skippedPolicies: [String] = []
     /// Whether this federation becomes a copy of the backup's, which may still run.
     package var asCopy = false
     let reach: RevocationReachOf
@@ -173,13 +175,15 @@ package final class RestoreService: Sendable {
             }
             if job.options.mode != .drill {
                 let image = try await job.federationImage()
-                let plan = try await federation.plan(
+                var plan = try await federation.plan(
                     image, of: manifest.id, into: job.runtime.name, job.options, in: context)
                 if isReal { try await federation.carryOut(plan, of: manifest.id, at: job.runtime, in: context) }
+                plan.time = manifest.time
                 if image != nil { finished.federation = plan }
             }
             if isReal {
                 try await job.addLaterHolders(in: context)
+                try await job.noteDirectoryWrites(in: context)
                 let command: BackupCommand =
                     job.attempt.map { .restoration(.finish(job.options.opening, attempt: $0)) } ?? .finishRestore
                 try await core.proposer.propose(.backup(command), idempotencyKey: session, call: &call)

@@ -167,7 +167,8 @@ package final class ChangeAuditor: Sendable {
         let lacksNotes = AuditRecord.mayLackNotes(carried: change.header.auditRecord)
         let isComplete = notes.isEmpty && details.isEmpty && !lacksNotes
         if isComplete, let outcome = change.outcome, outcome.refusal == nil, outcome.secretVersion == nil,
-            let patched = EncodedRecord(patching: change.header.auditRecord, change: place, keyID: keyID)
+            let patched = EncodedRecord(
+                patching: change.header.auditRecord, change: place, keyID: keyID, mark: change.mark)
         {
             return [patched]
         }
@@ -176,6 +177,7 @@ package final class ChangeAuditor: Sendable {
             ?? ownRecord(
                 "audit.unreadable", in: placement, effect: .node(.unreadableChange(principal: change.header.principal)))
         record.change = place
+        record.mark = change.mark
         // A caller's reason may end like the mark of missing notes, but the notes of such a command always fit.
         if lacksNotes, !body.mayHaveReason { record.restoreNotes(body.auditNotes) }
         if change.outcome?.refusal == nil { record.notes += notes }

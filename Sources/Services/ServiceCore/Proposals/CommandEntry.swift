@@ -10,6 +10,7 @@ package struct CommandEntry {
     private static let maximumBytesWithRecord = 63 * 1024
 
     package let payload: [UInt8]
+    private let command: KeyCommand
     private let runtime: PlacementRuntime
     private let carriesRecord: Bool
 
@@ -22,6 +23,7 @@ package struct CommandEntry {
             payload = KeyCommandCodec.encode(KeyCommand(body, header: header))
         }
         self.payload = payload
+        command = KeyCommand(body, header: header)
         self.runtime = runtime
         carriesRecord = !header.auditRecord.isEmpty
     }
@@ -37,6 +39,7 @@ package struct CommandEntry {
         call.record.notes += runtime.view.recentChanges.facts(at: token.index)?.auditNotes ?? []
         if carriesRecord { call.recordState = .inLogEntry(refusal.map { AuditOutcome($0.code) } ?? .done) }
         if carriesRecord || refusal == nil { call.record.change = AuditedChange(seenByCallerAt: token) }
+        call.record.mark = runtime.view.mark(of: command, at: applied.position, outcome: outcome)
         if let refusal { throw refusal }
         return Written(outcome, token: token)
     }

@@ -61,6 +61,7 @@ package struct Proposer: Sendable {
         }
         call.recordState = .unwritten
         call.record.change = nil
+        call.record.mark = nil
         call.record.notes = (call.resolvedName.map { [$0.note] } ?? []) + body.auditNotes
         let holdersWriteRecords = core.changes != nil && runtime.view.featureLevel >= FeatureLevel.keyLifecycle
         // While the audit log fails, the call has to write its own record, and is refused like all others.
@@ -108,6 +109,16 @@ package struct Proposer: Sendable {
         let header = CommandHeader(
             proposedAt: core.wallClock(), principal: context.principal, expectedGeneration: expectedGeneration)
         return try await core.cluster.submit(DirectoryCommand(body, header: header), deadline: context.deadline)
+    }
+
+    /// As above, and marks the call's record with the command.
+    @discardableResult
+    package func proposeToDirectory(_ body: DirectoryCommand.Body, expectedGeneration: UInt64 = 0, call: inout Call)
+        async throws(KMSError) -> Written<DirectoryOutcome>
+    {
+        let written = try await proposeToDirectory(body, expectedGeneration: expectedGeneration, in: call.context)
+        core.mark(&call.record, after: body, at: written.token.index)
+        return written
     }
 
     /// The caller's idempotency key, or a fresh one that lets the node itself repeat the write. It comes with a digest
