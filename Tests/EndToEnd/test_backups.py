@@ -60,7 +60,7 @@ def test_the_newest_backup_is_the_furthest_in_history_whatever_its_date(site: Si
 def test_old_backups_whose_dates_contradict_their_history_need_a_choice(site: Site) -> None:
     real = site.back_up()
     epochs = [{"number": 9, "checkValue": "ab" * 16}]
-    old = {"format": 1, "generation": "", "sharesLocation": "", "federationChunks": "", "founding": ""}
+    old = {"format": 1, "generation": "", "sharesLocation": "", "federationChunks": "", "founding": "", "marks": ""}
     copy_manifest(site, real, year=2020, term=99, epochs=epochs, **old)
     refused = site.read("backup verify", check=False)
     assert refused.code == 1 and "--backup" in refused.stderr

@@ -46,6 +46,7 @@ def total_loss(site: Site) -> None:
     play_as_all(recorder, "redoing", "RepeatChanges", {**attempt, "changes": [change, f"disable {'0' * 32}"]})
     play_as_all(recorder, "redoing", "FinishRedo", attempt)
     _sweep_closed(site, "held")
+    _await_sources(site, attempt)
     play_as_all(recorder, "held", "OpenPlacement", attempt)
     recorder.play("after a restore", Call("DescribeKey", {"name": f"eu/{TENANT}/spare"}, caller=Caller.TENANT))
     lost = epochs_at_rest(recorder, "after a restore").former_holders[0]
@@ -106,6 +107,16 @@ def _released_shares(site: Site) -> list[bytes]:
 def _attempt(site: Site, label: str) -> Fields:
     state = site.recorder.require(label, Call("DescribeRestore", {"placement": "eu"}))
     return {"placement": "eu", "attempt": state.attempt}
+
+
+def _await_sources(site: Site, attempt: Fields) -> None:
+    """Leaves the placement held, as it is with programs that lack these methods."""
+    recorder = site.recorder
+    if play_as_all(recorder, "held", "Conclude", attempt).reply is None:
+        return
+    with recorder.uncounted():
+        recorder.send(Call("RepeatChanges", attempt))
+    play_as_all(recorder, "redoing", "AwaitSources", attempt)
 
 
 def _sweep_closed(site: Site, stage: str) -> None:

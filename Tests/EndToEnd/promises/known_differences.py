@@ -97,15 +97,6 @@ RELEASED_IN_0_3 = [
         AT_NODES,
     ),
     Known(
-        "A new federation has feature level 5.",
-        ["0.2"],
-        ["cluster upgrade", "doctor"],
-        [
-            *(Change(place, 4, 5) for place in (".featureLevel", ".formerLevel", ".nodes[].featureLevel")),
-            Phrase(".findings.version[].text", "level 4", "level 5"),
-        ],
-    ),
-    Known(
         "The sentences of reports name the new checks, states and ways in which a key can leave.",
         ["0.2"],
         ["report residency", "report keys", "report access", "report crypto-inventory"],
@@ -178,4 +169,22 @@ RELEASED_IN_0_3 = [
     ),
 ]
 
-KNOWN = RELEASED_IN_0_2 + RELEASED_IN_0_3
+LEVELS = (".featureLevel", ".formerLevel", ".nodes[].featureLevel")
+
+# These follow from a new feature level, so they are the only differences that the newest release may have.
+FEATURE_LEVEL_6 = [
+    *(
+        Known(
+            "A new federation has the highest feature level.",
+            [release],
+            ["cluster upgrade", "doctor"],
+            [
+                *(Change(place, level, 6) for place in LEVELS),
+                Phrase(".findings.version[].text", f"level {level}", "level 6"),
+            ],
+        )
+        for release, level in [("0.2", 4), ("0.3", 5)]
+    ),
+]
+
+KNOWN = RELEASED_IN_0_2 + RELEASED_IN_0_3 + FEATURE_LEVEL_6

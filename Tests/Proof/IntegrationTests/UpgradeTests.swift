@@ -32,7 +32,7 @@ struct UpgradeTests {
                 try await federation.replace(next, by: Programs.built)
                 waiting.removeFirst()
                 if !waiting.isEmpty {
-                    // Too early, or needless after a release of today's level. Nothing may come of it.
+                    // Too early. Nothing may come of it.
                     _ = try await OperatorCommand.run(["federation", "upgrade"], in: federation)
                 }
                 for (version, node) in [("today", next), ("released", waiting.first)] {

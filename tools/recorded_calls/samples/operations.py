@@ -84,6 +84,15 @@ BACKUPS = {
     "RepeatChanges": of_placement(attempt=1, flaw={"changes": ["junk"]}),
     "FinishRedo": of_placement(attempt=1),
     "OpenPlacement": of_placement(attempt=1),
+    "ForgoRestore": of_placement(),
+    "DescribeHistory": of_placement(),
+    "NoteBackup": Sample(
+        Names.PLACEMENT, lambda s: {"placement": s.placement, "manifest": s.manifest()}, {"manifest": b"junk"}
+    ),
+    "RepeatWrites": of_placement(flaw={"writes": [{"steps": ["junk"]}]}),
+    "AcknowledgeWarnings": of_placement(flaw={"warnings_raised": 9}),
+    "AwaitSources": of_placement(attempt=1),
+    "Conclude": of_placement(attempt=1),
     "Recover": of_placement(flaw={"fenced_node": "x"}),
 }
 

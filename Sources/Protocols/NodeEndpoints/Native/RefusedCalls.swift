@@ -76,6 +76,9 @@ private enum RecordedMethod {
         "PublishKey": .publishKey, "RevokePublication": .revokePublication, "ListPublications": .listKeys,
         "AttestPartnerWipe": .manageEpochs, "SubscribeKey": .subscribeKey, "ListSubscriptions": .listKeys,
         "RemoveSubscription": .destroyKey, "Pull": .pullKeys,
+        "ForgoRestore": .restoreBackup, "DescribeHistory": .recoverPlacement, "NoteBackup": .recoverPlacement,
+        "RepeatWrites": .recoverPlacement, "AcknowledgeWarnings": .recoverPlacement, "AwaitSources": .recoverPlacement,
+        "Conclude": .recoverPlacement,
         "RecordCluster": .cancelDestruction, "ListClusterRecords": .getKeyUsage, "ForgetCluster": .scheduleDestruction,
     ]
 
