@@ -24,7 +24,7 @@ struct Claviger: AsyncParsableCommand {
             PartnerCommand.self, PublicationCommand.self, SubscriptionCommand.self,
             NodeCommand.self, SealCommand.self, LeadershipCommand.self, DoctorCommand.self, DrillCommand.self,
             PKCS11Command.self, CacheCommand.self,
-            BackupCommand.self, CustodianCommand.self, RestoreCommand.self,
+            BackupCommand.self, CustodianCommand.self, RecoverCommand.self, RestoreCommand.self,
             AuditCommand.self, ReportCommand.self,
             ProtosetCommand.self, DemoCommand.self,
         ])

@@ -274,16 +274,6 @@ struct RestoreCommand: AsyncParsableCommand {
     }
 }
 
-extension BackupManifest {
-    /// What the manifest tells of the backup's history.
-    var history: KnownHistory { KnownHistory(trail: trail ?? Trail()) }
-
-    var origin: Restoration.Origin {
-        let position = HistoryPosition(generation: generation ?? 0, term: term, index: index)
-        return Restoration.Origin(backup: id, group: group, position: position, time: time)
-    }
-}
-
 /// What custodians have released, and to which node.
 struct ReleasedShares: ParsableArguments {
     @Option(help: ArgumentHelp("The node that the shares were released to.", valueName: "name"))
@@ -298,8 +288,10 @@ struct ReleasedShares: ParsableArguments {
         guard share.isEmpty || node != nil else { throw ValidationError("--share requires --node") }
     }
 
-    func read() throws -> [EpochShare] {
-        try share.flatMap { path in
+    func read() throws -> [EpochShare] { try Self.read(share) }
+
+    static func read(_ paths: [String]) throws -> [EpochShare] {
+        try paths.flatMap { path in
             let lines = try TextFile.read(path, limit: 16 << 20, droppingMark: true).split(whereSeparator: \.isNewline)
                 .filter { !$0.allSatisfy(\.isWhitespace) }
             guard !lines.isEmpty, let shares = try? lines.map({ try EpochShare(file: Array($0.utf8)) }) else {

@@ -1,0 +1,107 @@
+import Administration
+import ClientAPI
+import HistoryMessages
+import KeyModel
+import NIOCore
+import ObjectStorage
+import RecoveryPlanning
+
+/// Collects the facts for a plan: from the nodes each time, and from backup locations and audit exports once.
+final class RecoveryCollector {
+    /// The federation at one moment.
+    struct Picture {
+        /// Nil if no node that answers has a directory.
+        var survey: FederationSurvey?
+        var facts = DisasterFacts()
+        /// Of the placements that have a majority, at feature level `markedHistories`.
+        var histories: [String: KnownHistory] = [:]
+
+        var directoryTrail: Trail { survey.map { Trail($0.federation.directoryTrail) } ?? Trail() }
+    }
+
+    private let inputs: RecoveryInputs
+    /// By placement; the empty name stands for the directory.
+    private var records: [String: AuditEvidence] = [:]
+    private var backups: [String: [(place: BackupPlace, location: ObjectLocation)]] = [:]
+
+    init(_ inputs: RecoveryInputs) { self.inputs = inputs }
+
+    func evidence(of placement: String) throws -> AuditEvidence {
+        if let known = records[placement] { return known }
+        let read = try AuditEvidence.read(inputs.exports, placement: placement)
+        records[placement] = read
+        return read
+    }
+
+    /// Nil unless a picture has had the backup.
+    func location(ofBackup id: String, of placement: String) -> ObjectLocation? {
+        backups[placement]?.first { $0.place.id == id }?.location
+    }
+
+    func picture(_ client: FailoverClient, orders: DisasterOrders) async throws -> Picture {
+        var picture = Picture(survey: try await FederationSurvey.takeEvenIfFenced(client))
+        guard let survey = picture.survey else { return picture }
+        // A caller without the right to ask learns nothing, which must not read as the loss of every node.
+        if survey.federation.groups.isEmpty { _ = try survey.answers[survey.federation.answeredBy]?.get() }
+        picture.facts = survey.disasterFacts
+        picture.facts.orders = orders
+        if let name = orders.placement, !picture.facts.placements.contains(where: { $0.name == name }) {
+            throw CommandFailure("there is no placement '\(name)': check the name, or apply a topology that has it")
+        }
+        for (place, placement) in picture.facts.placements.enumerated()
+        where placement.name == orders.placement ?? placement.name {
+            picture.facts.placements[place] = try await completed(placement, of: survey, client, into: &picture)
+        }
+        return picture
+    }
+
+    /// The placement with what the backups and the exports say of it.
+    private func completed(
+        _ found: DisasterFacts.Placement, of survey: FederationSurvey, _ client: FailoverClient,
+        into picture: inout Picture
+    ) async throws -> DisasterFacts.Placement {
+        var placement = found
+        let name = placement.name
+        let places = try await places(of: name, in: survey.federation)
+        var history = placement.rows.map { _ in KnownHistory() }
+        var survivorEnd: TrailPlace?
+        let hasFiles = !places.isEmpty || !inputs.exports.isEmpty
+        if hasFiles, placement.rows?.featureLevel ?? 0 >= FeatureLevel.markedHistories {
+            let described = try await client.history(of: name, timeout: .seconds(5))
+            let known = KnownHistory(described)
+            history = known
+            survivorEnd = TrailPlace(described.survivorEnd)
+            picture.histories[name] = known
+            let lost = try evidence(of: name).lostWrites(beside: known, directory: picture.directoryTrail)
+            placement.unrepeatedWrites = lost.count
+        }
+        var survivor: (position: HistoryPosition, end: TrailPlace?)?
+        if !places.isEmpty, placement.rows?.stage == .redoing {
+            let origin = try await client.restoreState(of: name, timeout: .seconds(5)).origin
+            if origin.isRecovery { survivor = (origin.position, survivorEnd) }
+        }
+        let orders = picture.facts.orders
+        var named = orders.merged + orders.discarded + (placement.rows?.openSources ?? [])
+        if case .source(let base) = orders.base { named.append(base) }
+        if let successor = placement.rows?.successor { named.append(successor) }
+        placement.sources += BackupPlace.sources(among: places, beside: history, survivor: survivor, named: named)
+        return placement
+    }
+
+    private func places(of placement: String, in federation: Claviger_V1_DescribeFederationResponse) async throws
+        -> [BackupPlace]
+    {
+        if let known = backups[placement] { return known.map(\.place) }
+        var found: [(place: BackupPlace, location: ObjectLocation)] = []
+        for location in inputs.locations {
+            if let absence = location.absence { throw CommandFailure("--backups: \(absence)") }
+            let listed = try await BackupArchive.using(location, placement: placement) {
+                try await $0.places(for: federation)
+            }
+            let known = Set(found.map(\.place.id))
+            found += listed.filter { !known.contains($0.id) }.map { ($0, location) }
+        }
+        backups[placement] = found
+        return found.map(\.place)
+    }
+}

@@ -1,0 +1,156 @@
+import Administration
+package import Backup
+import ClientAPI
+package import KeyModel
+import ObjectStorage
+import RecoveryPlanning
+
+/// The steps that read a remnant or a backup.
+extension RecoverySteps {
+    func note(_ backup: SourceName, of placement: String) async throws {
+        try await withFiles(of: backup, in: placement) { files in
+            if case .backup(_, let manifest, _) = files { try await client.noteBackup(manifest, of: placement) }
+        }
+    }
+
+    func merge(_ source: SourceName, into placement: String, isRehearsal: Bool) async throws -> StepResult {
+        let report = try await atHolder(of: placement, for: source) { transfer, files in
+            try await transfer.merge(files, takingSecrets: inputs.takenSecrets, isRehearsal: isRehearsal)
+        }
+        return isRehearsal ? StepResult(details: report.text) : StepResult(merge: report)
+    }
+
+    func discard(_ source: SourceName, of placement: String, isRehearsal: Bool) async throws -> StepResult {
+        let isAtHand = facts(of: placement)?.sources.contains { $0.name == source && $0.state != .broken } == true
+        let report: MergeReport
+        if isAtHand {
+            report = try await atHolder(of: placement, for: source) { transfer, files in
+                try await transfer.discard(source, files: files, isRehearsal: isRehearsal)
+            }
+        } else {
+            let transfer = transfer(to: try holders(of: placement, for: source)[0], of: placement)
+            report = try await waitingForPeople(of: placement) {
+                try await transfer.discard(source, files: nil, isRehearsal: isRehearsal)
+            }
+        }
+        return StepResult(details: isRehearsal ? report.text : "")
+    }
+
+    func restore(_ placement: String, from source: SourceName, replaces: Bool, isRehearsal: Bool) async throws
+        -> StepResult
+    {
+        let evidence = try collector.evidence(of: placement)
+        return try await atHolder(of: placement, for: source) { transfer, files in
+            var options = Claviger_V1_StartRestoreRequest()
+            options.redo = true
+            options.replace = replaces
+            options.asCopy = inputs.succession == .copy
+            options.rehearsal = true
+            var saved: BackupManifest?
+            if case .backup(let archive, let file, _) = files {
+                let manifest = try BackupManifest(file: file)
+                options.generation = try await archive.nextGeneration(after: manifest)
+                saved = manifest
+            }
+            let found = try await transfer.restore(files, as: options)
+            if found.federation?.isOfOtherFederation == true, inputs.succession == nil {
+                throw StepWaits(need: .copyOrOriginal(placement))
+            }
+            options.skipPolicies = found.federation.map(evidence.changedFederationPolicies(after:)) ?? []
+            guard isRehearsal else {
+                options.rehearsal = false
+                _ = try await transfer.restore(files, as: options)
+                return StepResult(details: source.isRemnant ? "" : "remove the released shares when all is done")
+            }
+            let skipped = options.skipPolicies.map {
+                "the federation's policy \($0) has changed since, and is left out"
+            }
+            let lines = [found.protections?.text, found.federation?.text].compactMap(\.self) + skipped
+            var result = StepResult(details: lines.joined(separator: "\n"))
+            guard let saved, !evidence.files.isEmpty else { return result }
+            let directory = found.federation?.trail ?? Trail()
+            result.add(
+                try await LossReport(
+                    evidence, after: saved.origin, beside: saved.history, restoring: directory, redoes: true, client))
+            return result
+        }
+    }
+
+    // MARK: Reaching a source
+
+    private func facts(of placement: String) -> DisasterFacts.Placement? {
+        picture.facts.placements.first { $0.name == placement }
+    }
+
+    /// The voters that can take the source, the best first: where shares were released to, or where the remnant is.
+    private func holders(of placement: String, for source: SourceName) throws -> [String] {
+        let members = picture.facts.nodes.filter { $0.state == .member }.map(\.name)
+        let group = facts(of: placement)?.group
+        let voters = (group?.hasMajority == true ? group?.working : facts(of: placement)?.holders) ?? []
+        let all = (voters.sorted() + (facts(of: placement)?.holders.filter { !voters.contains($0) } ?? []))
+            .filter(members.contains)
+        guard !all.isEmpty else { throw StepComesTooEarly(description: "no voter of \(placement) answers") }
+        return all.filter { $0 == source.node } + all.filter { $0 != source.node }
+    }
+
+    private func transfer(to node: String, of placement: String) -> SourceTransfer {
+        SourceTransfer(client, placement: placement, node: node, approvals: inputs.approvals, timeout: inputs.timeout)
+    }
+
+    /// Runs the body at the first holder that can open the source. Shares open it only at the node that they were
+    /// released to, and a holder may also have its epoch keys still.
+    private func atHolder<Value>(
+        of placement: String, for source: SourceName, _ body: (SourceTransfer, SourceFiles) async throws -> Value
+    ) async throws -> Value {
+        let holders = try holders(of: placement, for: source)
+        return try await withFiles(of: source, in: placement) { files in
+            var required = 0
+            for node in holders {
+                do {
+                    return try await waitingForPeople(of: placement) {
+                        try await body(transfer(to: node, of: placement), files)
+                    }
+                } catch SourceObstacle.shares(let count) {
+                    required = count
+                    // The other holders have the same epoch keys.
+                    if case .backup(_, _, []) = files { break }
+                }
+            }
+            throw StepWaits(need: .shares(placement, backup: source.id, node: holders[0], required: required))
+        }
+    }
+
+    private func waitingForPeople<Value>(of placement: String, _ body: () async throws -> Value) async throws -> Value {
+        do {
+            return try await body()
+        } catch SourceObstacle.approvals(let detail, let request) {
+            guard let request else { throw StepWaits(need: .approvals(placement, detail: detail)) }
+            throw try waiting(forApproversOf: placement, toSign: request, detail: detail)
+        }
+    }
+
+    private func withFiles<Value>(
+        of source: SourceName, in placement: String, _ body: (SourceFiles) async throws -> Value
+    ) async throws -> Value {
+        guard !source.isRemnant else { return try await body(.remnant(source)) }
+        guard let location = collector.location(ofBackup: source.id, of: placement) else {
+            throw StepWaits(need: .source(placement, source))
+        }
+        return try await BackupArchive.using(location, placement: placement) { archive in
+            let (manifest, file) = try await archive.manifest(source.id)
+            let shares = inputs.shares.filter { manifest.epochs.contains($0.label.epoch) }
+            return try await body(.backup(archive, manifest: file, shares: shares))
+        }
+    }
+}
+
+extension BackupManifest {
+    /// What the manifest tells of the backup's history.
+    package var history: KnownHistory { KnownHistory(trail: trail ?? Trail()) }
+
+    /// The state that a placement goes back to with this backup.
+    package var origin: Restoration.Origin {
+        let position = HistoryPosition(generation: generation ?? 0, term: term, index: index)
+        return Restoration.Origin(backup: id, group: group, position: position, time: time)
+    }
+}
