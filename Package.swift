@@ -268,7 +268,7 @@ let package = Package(
             dependencies: [
                 "Addressing", "Audit", "Backup", "Bytes", "Cluster", "FederationOperations", "KeyCrypto", "KeyModel",
                 "KeyReplication", "MountOperations", "Peering", "Raft", "RemnantOperations", "ServiceCore", "Storage",
-                "Topology",
+                "SecretOperations", "Topology",
             ]),
         .target(
             name: "Simulation",

@@ -29,6 +29,7 @@ struct NodeBackups: Sendable {
         return [
             BackupHandler(backups: backups, custodians: CustodianService(core: core), node: core.node),
             RestoreHandler(restores: restores, admission: admission, node: core.node),
+            MergeHandler(restores: restores, node: core.node),
             RecoveryHandler(recovery: recovery), HistoryHandler(histories: HistoryService(core: core)),
         ]
     }

@@ -36,6 +36,14 @@ struct SealedValue: Sendable {
         body = StoredBody(describing: sealed)
     }
 
+    /// A value that was sealed before, for the same ID and name.
+    init(_ sealed: [UInt8], as id: SecretID, under dataKey: SharedSecret) {
+        self.id = id
+        self.dataKey = dataKey
+        bytes = sealed
+        body = StoredBody(describing: sealed)
+    }
+
     /// Throws `corruption` unless the bytes were sealed for this id and name.
     static func open(
         _ sealed: [UInt8], as id: SecretID, of name: SecretName, under dataKey: SharedSecret

@@ -84,6 +84,9 @@ package struct KeyMerge: Sendable {
         return .key(wrapped, isNew: present == nil)
     }
 
+    /// Whether the placement had every version of the source's key, live or destroyed.
+    package var hasAllVersions: Bool { missing.isEmpty }
+
     /// Whether an added version must not work, because the placement has ended the whole key.
     var addsToEndedKey: Bool { present?.versions.allSatisfy(\.state.isEnding) ?? false }
 

@@ -18,10 +18,18 @@ extension RecoveryPlan {
               give up for good: \(lost.joined(separator: ", ")), and every write that only they have
 
             """
-        let verifier = placement.verifier
-        let id = verifier.digest(Array(request.utf8))
         required = approvers.required
-        approvedBy = approvers.members.filter { member in
+        approvedBy = approvers.signers(of: request, by: requester, among: votes, verifier: placement.verifier)
+    }
+}
+
+extension ApproverSet {
+    /// The members who have signed a request that stands in no log. The requester does not count.
+    func signers(of request: String, by requester: String, among votes: [ApprovalVote], verifier: any ApprovalVerifier)
+        -> [String]
+    {
+        let id = verifier.digest(Array(request.utf8))
+        return members.filter { member in
             member.principal != requester
                 && votes.prefix(64).contains { vote in
                     vote.approves && vote.publicKey == member.publicKey

@@ -27,11 +27,7 @@ package enum RestoreStartStep: Hashable, Sendable {
             }
             return .load
         }
-        if replaces, record.restoration?.redoes == true, opening.firstStage == nil {
-            throw KMSError(
-                reason: .replacementDropsRedo,
-                "replacing this restore would undo the disables and revocations that it was begun to repeat")
-        }
+        if replaces { try checkRedoKept(record, by: opening) }
         if record.restoring == origin.backup {
             if stage == .loading, !replaces { try checkKept(record.restoration, by: opening) }
             return stage == .discarding ? .replace : .load
@@ -54,6 +50,30 @@ package enum RestoreStartStep: Hashable, Sendable {
             stage == .loading ? Refusal(.anotherRestoreUnfinished, .name(record.restoring)) : record.refusal(in: stage)
         let canReplace = view.featureLevel >= FeatureLevel.safeRestores
         throw KMSError(reason: .restoreUnfinished(refusal, canReplace: canReplace), refusal.message)
+    }
+
+    /// As `next` for a caller who lets any rows give way, from feature level `markedHistories` on. With `closesFirst`
+    /// the step follows `HistoryCommand.giveWay`, after which the rows count as a survivor's.
+    package static func givingWay(
+        from record: PlacementRecord, in view: KeyView, to origin: Restoration.Origin, opening: Restoration.Opening
+    ) throws(KMSError) -> (step: RestoreStartStep, closesFirst: Bool) {
+        if record.stage == .redoing, record.restoration?.origin == origin, record.successor.isEmpty, opening.redoes {
+            return (.redo, false)
+        }
+        // Rows that are on their way in or out are all in their source, and need no remnant.
+        let hasOwnRows = record.stage.map { $0 == .redoing || $0 == .held } ?? (!view.isVacant && !record.isClosed)
+        guard hasOwnRows, record.successor != origin.backup else {
+            return (try next(from: record, in: view, to: origin, opening: opening, replaces: true), false)
+        }
+        try checkRedoKept(record, by: opening)
+        return (.replace, true)
+    }
+
+    private static func checkRedoKept(_ record: PlacementRecord, by opening: Restoration.Opening) throws(KMSError) {
+        guard record.restoration?.redoes == true, opening.firstStage == nil else { return }
+        throw KMSError(
+            reason: .replacementDropsRedo,
+            "replacing this restore would undo the disables and revocations that it was begun to repeat")
     }
 
     /// Whoever finishes another operator's restore must not open it sooner than that one meant to.

@@ -87,8 +87,19 @@ package struct RestoreHandler: NativeHandler {
         options.skippedPolicies = request.skipPolicies
         options.opening = Restoration.Opening(redoes: request.redo, holds: request.hold)
         options.replaces = request.replace
+        options.givesWay = request.giveWay
         options.generation = request.generation
         options.asCopy = request.asCopy
+        guard request.remnant.isEmpty else {
+            guard let name = SourceName(request.remnant), name.isRemnant, request.manifest.isEmpty else {
+                throw KMSError(.invalidRequest, "a remnant is named NODE/ID, and comes without a manifest")
+            }
+            // No rule compares a survivor's rows with a remnant's, so they always give way.
+            options.givesWay = true
+            return try await restores.begin(
+                remnant: name, of: request.placement, votes: request.approvals.map(\.vote), options: options,
+                in: context)
+        }
         return try await restores.begin(
             Array(request.manifest), shares: request.shares.map(Array.init), options: options, in: context)
     }
@@ -110,6 +121,8 @@ package struct RestoreHandler: NativeHandler {
         reply.session = Data(started.session)
         reply.node = node
         reply.missingApprovals = started.missingApprovals
+        reply.chunks = UInt32(started.chunks)
+        if let request = started.remnantRequest { reply.remnantRequest = request }
         return reply
     }
 

@@ -1,4 +1,3 @@
-import Audit
 import Backup
 import KeyCrypto
 import KeyModel
@@ -29,6 +28,7 @@ struct PartialResourceRestore: Sendable {
     let runtime: PlacementRuntime
     let scope: PartialRestore
     let isRehearsal: Bool
+    let adder: RowAdder
     /// The deletions after the backup.
     private let deletions: [ResourceID?: [RepeatedChange]]
 
@@ -40,6 +40,9 @@ struct PartialResourceRestore: Sendable {
         self.runtime = runtime
         self.scope = scope
         self.isRehearsal = isRehearsal
+        adder = RowAdder(core: core, runtime: runtime, source: scope.backup) {
+            .backup(.restoration(.addResources($0, backup: scope.backup)))
+        }
         deletions = Dictionary(grouping: changes, by: \.resourceID)
     }
 
@@ -74,7 +77,6 @@ struct PartialResourceRestore: Sendable {
         guard let resource = saved.resource.afterDestructions(among: deletions[saved.resource.id] ?? []),
             !resource.isObsoletePartOfSecret(in: { runtime.view.resource($0) })
         else { return nil }
-        let saved = Saved(resource: resource, parts: saved.parts)
         guard !wasDeleted(resource), !resource.isExpired(at: core.wallClock()) else { return nil }
         let kind = try runtime.view.kind(restoring: resource.id, atLevel: runtime.view.featureLevel)
         let conditions: [ResourceChange]
@@ -88,11 +90,12 @@ struct PartialResourceRestore: Sendable {
             let obstacle = "the placement has this secret without the backup's versions \(lacking)"
             return try leaveOut(resource.id, of: kind, because: obstacle, in: context)
         }
-        let rules = try authorize(in: context)
+        let rules = try adder.authorize(resourcesOf: scope.tenant, in: context)
         let isAdded = !isNameTaken(resource.id, of: kind)
         let dataKey = try resource.dataKey == nil ? nil : source.openDataKey(of: resource, under: tenant)
         if isAdded, !isRehearsal {
-            try await add(saved, dataKey: dataKey, if: conditions, rules: rules, in: context)
+            try await adder.add(
+                resource, parts: saved.parts, dataKey: dataKey, if: conditions, rules: rules, in: context)
         }
         let reported = secret(owning: resource) ?? resource.id
         let reportedKind = try runtime.view.kind(restoring: reported, atLevel: runtime.view.featureLevel)
@@ -107,7 +110,7 @@ struct PartialResourceRestore: Sendable {
         _ id: ResourceID, of kind: ResourceKind, because obstacle: String, in context: RequestContext
     ) throws(KMSError) -> RestoredResource {
         // The report tells a name, which requires the same right as an addition.
-        _ = try authorize(in: context)
+        _ = try adder.authorize(resourcesOf: scope.tenant, in: context)
         return RestoredResource(kind: kind.name, path: id.path, isAdded: false, obstacle: obstacle)
     }
 
@@ -124,24 +127,7 @@ struct PartialResourceRestore: Sendable {
     private static func versions(of saved: Resource, lackingIn present: Resource) -> VersionSet? {
         guard saved.id.kind == .secret, let former = Secret(body: saved.body), let own = Secret(body: present.body)
         else { return nil }
-        let lacking = former.versions.filter { version in
-            let wasDropped = own.id == former.id && version.number < own.versions.first?.number ?? 0
-            return !version.isDestroyed && !wasDropped && own.version(version.number)?.id != version.id
-        }
-        return lacking.isEmpty ? nil : VersionSet(lacking.map(\.number))
-    }
-
-    /// No statement can name a resource, so the caller must have the right on all of the tenant.
-    private func authorize(in context: RequestContext) throws(KMSError) -> [String] {
-        let target = AccessTarget(placement: runtime.name, tenant: scope.tenant)
-        let request = context.request(.restoreBackup, on: target)
-        let decision = core.access.decide(request, by: runtime.view.policies)
-        guard decision.isAllowed, !decision.isPartial else {
-            throw KMSError.denied(
-                .restoreBackup, on: target, to: context.principal,
-                detail: "it is needed for the whole tenant, because more than keys are restored")
-        }
-        return decision.statements
+        return former.versions(lackingIn: own)
     }
 
     private func isNameTaken(_ id: ResourceID, of kind: ResourceKind) -> Bool {
@@ -149,50 +135,6 @@ struct PartialResourceRestore: Sendable {
             let name = try? KeyName(placement: runtime.name, tenant: scope.tenant, key: id.name)
         else { return false }
         return runtime.view.key(named: name) != nil || runtime.view.resource(sharing: name) != nil
-    }
-
-    private func add(
-        _ saved: Saved, dataKey: SharedSecret?, if conditions: [ResourceChange], rules: [String],
-        in context: RequestContext
-    ) async throws {
-        var remaining = saved.parts
-        if remaining.count > 1 {
-            // A recovery during the upload may give a tenant key's number to other material, so the wrap comes last.
-            let uploads = exchange(&remaining, with: []).map { command([.putPart($0)]) }
-            try await core.proposer.proposeRepeatable(all: uploads, at: runtime, in: context)
-        }
-        let parts = remaining
-        guard let dataKey else {
-            return try await write(saved.resource, parts, if: conditions, rules: rules, in: context)
-        }
-        try await core.tenantKeys.withCurrentKey(of: scope.tenant, at: runtime, in: context) {
-            tenantKey throws(KMSError) in
-            var resource = saved.resource
-            let wrapper = KeyWrapper(core.materials, at: runtime)
-            resource.dataKey = try wrapper.wrap(dataKey: dataKey, of: resource.id, under: tenantKey)
-            try await write(resource, parts, if: conditions, rules: rules, in: context)
-        }
-    }
-
-    private func write(
-        _ resource: Resource, _ parts: [ResourcePart], if conditions: [ResourceChange], rules: [String],
-        in context: RequestContext
-    ) async throws(KMSError) {
-        let put = ResourceChange.put(resource, expectedGeneration: 0)
-        let entries = try ResourceChange.entries(of: conditions + [put], after: parts, for: runtime.view)
-        for upload in entries.uploads {
-            try await core.proposer.proposeRepeatable(command([upload]), at: runtime, in: context)
-        }
-        try await core.serve(.restoreBackup, in: context) { call in
-            call.allow(at: runtime, by: rules)
-            call.record.tenant = scope.tenant.rawValue
-            call.record.effect = .resource(.changed(.named(.addedFromBackup, scope.backup)))
-            try await core.proposer.propose(command(entries.last), idempotencyKey: [], call: &call)
-        }
-    }
-
-    private func command(_ changes: [ResourceChange]) -> KeyCommand.Body {
-        .backup(.restoration(.addResources(changes, backup: scope.backup)))
     }
 }
 

@@ -67,10 +67,10 @@ actor PartialRestoreJob {
         guard !isBusy else { throw KMSError(.overloaded, "the previous chunk is still being restored") }
         if number + 1 == progress.next { return reports }
         guard let source else { throw KMSError(.invalidRequest, "this restore has ended") }
-        let items = try source.items(of: chunk, as: number, expected: progress.next).map(\.item)
         isBusy = true
         defer { isBusy = false }
-        let isLast = number + 1 == source.manifest.chunks.count
+        let items = try await source.read(chunk, as: number, expected: progress.next).items.map(\.item)
+        let isLast = number + 1 == source.chunkCount
         var read = progress
         let whole = collect(items, isLast: isLast, into: &read)
         let isBounded =
@@ -133,14 +133,16 @@ actor PartialRestoreJob {
     private func restore(
         _ saved: Key, grants: [Grant], from source: RestoreSource, under tenant: Tenant?, in context: RequestContext
     ) async throws -> RestoredKey {
-        let rules = try authorize(saved, in: context)
+        // The caller may have named only the tenant.
+        let asked = AccessTarget(placement: runtime.name, tenant: scope.tenant, key: scope.key?.key)
+        let rules = try resources.adder.authorize(saved, within: asked, in: context)
         do throws(Refusal) {
             try saved.checkAddable(grants: grants, featureLevel: runtime.view.featureLevel)
         } catch {
             throw BackupError("key \(saved.name) of the backup is malformed: \(error.message)")
         }
         var report = RestoredKey(saved, in: runtime.view, now: core.wallClock())
-        let runs = Self.cut(report.wanted)
+        let runs = report.wanted.runs(of: Self.wrapBytes)
         var part = saved
         var kept: [Grant] = []
         if let first = runs.first, runtime.view.key(saved.id) == nil {
@@ -159,23 +161,6 @@ actor PartialRestoreJob {
         return report
     }
 
-    /// A statement may forbid the restore of single keys, by their tags of then or of now. Returns the deciding ones.
-    private func authorize(_ saved: Key, in context: RequestContext) throws(KMSError) -> [String] {
-        let policies = runtime.view.policies
-        let decide = { (tags: [KeyTag]) in
-            let target = AccessTarget(saved.name, tags: tags)
-            return self.core.access.decide(context.request(.restoreBackup, on: target), by: policies)
-        }
-        let decision = decide(runtime.view.key(saved.id)?.key.tags ?? saved.tags)
-        guard decision.isAllowed, decide(saved.tags).verdict != .forbidden else {
-            // The caller may have named only the tenant.
-            let asked = AccessTarget(placement: runtime.name, tenant: scope.tenant, key: scope.key?.key)
-            throw KMSError.denied(
-                .restoreBackup, on: asked, to: context.principal, detail: "it is needed for every key that is restored")
-        }
-        return decision.statements
-    }
-
     /// Writes a run of versions under the tenant's present key; once more where a turnover has replaced that.
     private func add(
         _ run: Key, secrets: [SharedSecret?], grants: [Grant], rules: [String], in context: RequestContext
@@ -190,7 +175,9 @@ actor PartialRestoreJob {
                     isChecked: true)
             }
             do throws(KMSError) {
-                try await write(part, grants: grants, rules: rules, in: context)
+                try await resources.adder.write(
+                    .restoration(.add(part, grants: grants, backup: scope.backup)), about: part,
+                    as: .versionsAdded(part.versions.map(\.number), backup: scope.backup), rules: rules, in: context)
             } catch {
                 // The permission does not cover this, so the next run must ask for a new one.
                 if error.code == .generationConflict { try? await endPermission(in: context) }
@@ -199,39 +186,11 @@ actor PartialRestoreJob {
         }
     }
 
-    /// Writes one part of a key, with an audit record that names it.
-    private func write(
-        _ part: Key, grants: [Grant], rules: [String], in context: RequestContext
-    ) async throws(KMSError) {
-        try await core.serve(.restoreBackup, in: context) { call in
-            call.allow(at: runtime, by: rules)
-            call.record.describe(part.name)
-            call.record.keyID = part.id.bytes
-            call.record.effect = .restore(.versionsAdded(part.versions.map(\.number), backup: scope.backup))
-            let step = RestoreStep.add(part, grants: grants, backup: scope.backup)
-            try await core.proposer.propose(.backup(.restoration(step)), idempotencyKey: [], call: &call)
-        }
-    }
-
     private func endPermission(in context: RequestContext) async throws(KMSError) {
         let granted = runtime.view.placement?.partialRestore
         guard granted?.tenant == scope.tenant, granted?.key == scope.key else { return }
         try await core.proposer.proposeRepeatable(
             .backup(.restoration(.finishPartial(backup: scope.backup))), at: runtime, in: context)
-    }
-
-    private static func cut(_ versions: [KeyVersion]) -> [[KeyVersion]] {
-        var runs: [[KeyVersion]] = []
-        var bytes = wrapBytes
-        for version in versions {
-            if bytes >= wrapBytes {
-                runs.append([])
-                bytes = 0
-            }
-            runs[runs.count - 1].append(version)
-            bytes += version.estimatedSize
-        }
-        return runs
     }
 
     private static func fitting(_ grants: [Grant], beside part: Key) -> [Grant] {

@@ -10,9 +10,10 @@ extension RestoreJob {
     /// Refuses a backup that is to replace a recovery, and lacks a version that the survivor has. Call it in a
     /// rehearsal, once all chunks have come.
     func checkContainsSurvivor() async throws(KMSError) {
-        guard options.replaces, runtime.view.placement?.hasReplaceableSurvivor == true, let scratch else { return }
+        guard options.replaces, !options.givesWay(at: runtime), runtime.view.placement?.hasReplaceableSurvivor == true,
+            let scratch, let backup = source.backup
+        else { return }
         let survivor = runtime.view
-        let backup = source.manifest
         let ofSurvivor = MaterialDigests(of: runtime.name, at: core)
         let ofBackup = MaterialDigests(of: runtime.name, at: core) { [key = scratch.key] _ in key }
         // Only a backup of the same founding can have had a secret, and deleted it.

@@ -6,7 +6,7 @@ import KeyReplication
 import Raft
 import ServiceCore
 
-/// One backup on its way into a placement, or into a scratch copy. Chunks come in the order of the manifest.
+/// One backup or remnant on its way into a placement, or into a scratch copy. Chunks come in the order of the manifest.
 actor RestoreJob {
     /// Bytes of items after which an entry is proposed.
     private static let entryBytes = 24 << 10
@@ -39,11 +39,13 @@ actor RestoreJob {
             jurisdictions: core.region.jurisdictions, sealingKey: [0])
         let group = try ScratchGroup(
             placement, in: core.region, holder: holder, resourceCatalog: runtime.view.resourceCatalog)
-        try group.apply(.backup(.beginRestore(backup: source.manifest.id)))
+        try group.apply(.backup(.beginRestore(backup: source.origin.backup)))
         scratch = (group, SharedSecret(try core.materials.hierarchy.generateKey()))
     }
 
     private var view: KeyView { scratch?.group.view ?? runtime.view }
+
+    var keyCount: Int { view.keyCount }
 
     /// Complete once all chunks have come.
     var protections: RestoredProtections {
@@ -57,9 +59,10 @@ actor RestoreJob {
     func take(_ chunk: [UInt8], as number: Int, in context: RequestContext) async throws {
         if number < next { return }
         guard !isBusy else { throw KMSError(.overloaded, "the previous chunk is still being restored") }
-        let items = try source.items(of: chunk, as: number, expected: next)
         isBusy = true
         defer { isBusy = false }
+        let contents = try await source.read(chunk, as: number, expected: next)
+        let items = contents.items
         var batch: [BackupItem] = []
         var bytes = 0
         for (place, part) in items.enumerated() {
@@ -76,26 +79,25 @@ actor RestoreJob {
             for case .key(let key) in items.map(\.item) { try open(key, by: scratch.key) }
             for case .resource(let resource) in items.map(\.item) { try open(resource, by: scratch.key) }
         }
-        federationBytes += try source.federationBytes(of: chunk, as: number)
+        federationBytes += contents.federationBytes
         next += 1
     }
 
-    /// Nil for a backup of format 1. Call once all chunks have come.
+    /// Nil for a remnant, and for a backup of format 1. Call once all chunks have come.
     func federationImage() throws -> FederationImage? {
-        source.manifest.federationChunks ?? 0 > 0 ? try FederationImage(bytes: federationBytes) : nil
+        source.backup?.federationChunks ?? 0 > 0 ? try FederationImage(bytes: federationBytes) : nil
     }
 
     /// Throws unless every chunk has come and every key is there; ends a rehearsal.
     func checkWhole() throws(KMSError) {
-        let manifest = source.manifest
         let count = view.keyCount
         if let attempt, view.placement?.restoration.map({ $0.attempt != attempt }) == true {
             throw KMSError(Refusal(.restoreTakenOver))
         }
-        guard next == manifest.chunks.count, count >= manifest.keys else {
+        guard next == source.chunkCount, count >= source.backup?.keys ?? 0 else {
             throw KMSError(
                 reason: .restoreIncomplete,
-                "\(next) of \(manifest.chunks.count) chunks have arrived, with \(count) keys")
+                "\(next) of \(source.chunkCount) chunks have arrived, with \(count) keys")
         }
         try scratch?.group.apply(.backup(.finishRestore))
     }
@@ -152,11 +154,8 @@ actor RestoreJob {
         case .approvers(var approvers):
             approvers.group = runtime.group.rawValue
             return .approvers(approvers)
-        case .formerHolder(let former) where former.wipe.confirmedAt == nil:
-            guard try isOfFormerFederation(former.wipe) else { return item }
-            let lost = ReplicaID(node: ReplicaID(former.wipe.replica).node, incarnation: UInt16.max)
-            let wipe = Wipe(replica: lost.rawValue, node: former.wipe.node, region: former.wipe.region)
-            return .formerHolder(FormerHolder(wipe, oldestEpoch: former.oldestEpoch))
+        case .formerHolder(let former):
+            return .formerHolder(former.adapted(to: core.directory.state, from: try federationImage()))
         case .lifecycle(let settings, _) where settings.auditRetention != nil && options.mode != .drill:
             // An older program could not read the entry, and would halt.
             let level = core.directory.state.cluster?.featureLevel ?? 0
@@ -181,14 +180,6 @@ actor RestoreJob {
             return item
         default: return item
         }
-    }
-
-    /// Whether this federation may give the disk's id to another disk, whose wipe would then pass for this one's.
-    /// The federation's chunks come first. A backup without them shows that only by an incarnation that is yet to come.
-    private func isOfFormerFederation(_ wipe: Wipe) throws -> Bool {
-        let state = core.directory.state
-        if let image = try federationImage(), image.lineage != state.cluster?.lineage { return true }
-        return state.node(ReplicaID(wipe.replica).node).map { $0.replica < wipe.replica } ?? true
     }
 
     /// The feature level at which the real run writes. A rehearsal may come before the placement has a group.

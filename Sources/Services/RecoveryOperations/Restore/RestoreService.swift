@@ -3,7 +3,7 @@ import Backup
 package import FederationOperations
 package import KeyCrypto
 package import KeyModel
-import KeyReplication
+package import KeyReplication
 package import RemnantOperations
 package import ServiceCore
 
@@ -22,6 +22,8 @@ package struct RestoreOptions: Sendable {
     package var opening = Restoration.Opening()
     /// Whether a restore or a recovery that has not opened yet is given up for this one.
     package var replaces = false
+    /// With `replaces`: whether any rows give way, and become a remnant. Below its feature level it has no effect.
+    package var givesWay = false
     /// The least number of restores that the placement's history counts afterwards.
     package var generation: UInt64 = 0
     /// Subjects that the backup revokes and that are not to be revoked again.
@@ -37,6 +39,10 @@ package struct RestoreOptions: Sendable {
         self.reach = reach
     }
 
+    func givesWay(at runtime: PlacementRuntime) -> Bool {
+        replaces && givesWay && runtime.view.featureLevel >= FeatureLevel.markedHistories
+    }
+
     /// A drill shows its caller nothing, so whoever may make backups may try them.
     var action: Action { mode == .drill ? .createBackup : .restoreBackup }
 }
@@ -47,6 +53,9 @@ package struct StartedRestore: Sendable {
     package var session: [UInt8] = []
     /// How many approvers the real run would wait for.
     package var missingApprovals: UInt32 = 0
+    package var chunks = 0
+    /// Nil unless a remnant's own approvers must sign. A real run begins only once they have.
+    package var consent: RemnantConsent?
 }
 
 /// What a caller is told at the end of a restore.
@@ -74,7 +83,8 @@ package final class RestoreService: Sendable {
     let keys: NodeKeys
     let federation: FederationRestore
     let partialSessions = Sessions<PartialRestoreJob>()
-    private let remnants: RemnantKeeper
+    let mergeSessions = Sessions<MergeJob>()
+    let remnants: RemnantKeeper
     private let founder: GroupFounder
     private let sessions = Sessions<RestoreJob>()
 
@@ -91,6 +101,7 @@ package final class RestoreService: Sendable {
         await repeatUntilCancelled(every: .seconds(60)) {
             sessions.closeIdle()
             partialSessions.closeIdle()
+            mergeSessions.closeIdle()
         }
     }
 
@@ -114,34 +125,66 @@ package final class RestoreService: Sendable {
                 .begun(backup: manifest.id, custodians: custodians, isRehearsal: options.mode != .real))
             let source = try RestoreSource(
                 file, shares: released, for: placement, at: runtime, of: core, nodeKeys: keys)
-            var started = StartedRestore()
-            var attempt: UInt64?
-            if options.mode != .drill { try await checkFeatureLevel(for: source, options) }
-            let start = { try await RestoreStart(source, options, at: runtime, of: self.core, in: context) }
-            switch options.mode {
-            case .drill: break
-            case .rehearsal:
-                try await founder.check(runtime, for: manifest.position)
-                started.missingApprovals = try await start().missingApprovals(for: context.principal)
-            case .real:
-                let step = try await founder.prepare(runtime, for: manifest.position, in: context) {
-                    let start = try await start()
-                    if start.step != .redo { attempt = try await start.carryOut(keepingRowsIn: remnants, call: &call) }
-                    return start.step
-                }
-                if step == .redo { return started }
+            return try await begin(source, options: options, into: placement, at: runtime, call: &call)
+        }
+    }
+
+    /// As above for a remnant, whose chunks the node reads itself. `votes` are those of the remnant's own approvers.
+    package func begin(
+        remnant name: SourceName, of placement: String, votes: [ApprovalVote], options: RestoreOptions,
+        in context: RequestContext
+    ) async throws(KMSError) -> StartedRestore {
+        try await serve(.restoreBackup, in: context) { call in
+            let runtime = try await core.enter(.placement(PlacementName(placement)), call: &call)
+            let placement = try authorize(.restoreBackup, at: runtime, call: &call)
+            call.record.effect = .restore(
+                .begun(backup: name.description, custodians: [], isRehearsal: options.mode != .real))
+            let level = core.directory.state.cluster?.featureLevel ?? 0
+            try FeatureLevel.require(FeatureLevel.markedHistories, inForce: level)
+            let remnant = try await remnants.open(name, of: runtime.name)
+            let source = try RestoreSource(remnant, for: placement, at: runtime, of: core)
+            let consent = remnant.consent(to: .restore, votes: votes, at: runtime, in: context)
+            guard options.mode != .real || consent?.isGiven != false else {
+                call.record.effect = .restore(.begun(backup: name.description, custodians: [], isRehearsal: true))
+                return StartedRestore(consent: consent)
             }
-            started.session = try core.randomBytes(16)
-            let job = try RestoreJob(
-                source, options: options, attempt: attempt, into: placement, at: runtime, of: core)
-            sessions.open(job, as: started.session, for: context)
+            var started = try await begin(source, options: options, into: placement, at: runtime, call: &call)
+            started.consent = consent
             return started
         }
     }
 
+    private func begin(
+        _ source: RestoreSource, options: RestoreOptions, into placement: Placement, at runtime: PlacementRuntime,
+        call: inout Call
+    ) async throws -> StartedRestore {
+        let context = call.context
+        var started = StartedRestore(chunks: source.chunkCount)
+        var attempt: UInt64?
+        if options.mode != .drill { try await checkFeatureLevel(for: source, options) }
+        let start = { try await RestoreStart(source, options, at: runtime, of: self.core, in: context) }
+        switch options.mode {
+        case .drill: break
+        case .rehearsal:
+            try await founder.check(runtime, for: source.origin.position)
+            started.missingApprovals = try await start().missingApprovals(for: context.principal)
+        case .real:
+            let step = try await founder.prepare(runtime, for: source.origin.position, in: context) {
+                let start = try await start()
+                if start.step != .redo { attempt = try await start.carryOut(keepingRowsIn: remnants, call: &call) }
+                return start.step
+            }
+            if step == .redo { return started }
+        }
+        started.session = try core.randomBytes(16)
+        let job = try RestoreJob(source, options: options, attempt: attempt, into: placement, at: runtime, of: core)
+        sessions.open(job, as: started.session, for: context)
+        return started
+    }
+
     private func checkFeatureLevel(for source: RestoreSource, _ options: RestoreOptions) async throws(KMSError) {
         let level = { self.core.directory.state.cluster?.featureLevel ?? 0 }
-        var needed = source.manifest.featureLevel
+        var needed = source.backup?.featureLevel ?? FeatureLevel.markedHistories
         if options.replaces || options.opening.firstStage != nil { needed = max(needed, FeatureLevel.safeRestores) }
         if options.asCopy { needed = max(needed, FeatureLevel.markedHistories) }
         guard needed > FeatureLevel.first, level() < needed else { return }
@@ -154,7 +197,7 @@ package final class RestoreService: Sendable {
         _ chunk: [UInt8], as number: Int, of session: [UInt8], in context: RequestContext
     ) async throws(KMSError) {
         try await continued(session, in: context) { job, call in
-            call.record.effect = .restore(.chunk(number, backup: job.source.manifest.id))
+            call.record.effect = .restore(.chunk(number, backup: job.source.origin.backup))
             call.record.bytesIn = UInt64(chunk.count)
             try await job.take(chunk, as: number, in: context)
         }
@@ -164,9 +207,10 @@ package final class RestoreService: Sendable {
     package func finish(_ session: [UInt8], in context: RequestContext) async throws(KMSError) -> FinishedRestore {
         try await continued(session, in: context) { job, call in
             try await job.checkWhole()
-            let manifest = job.source.manifest
+            let name = job.source.origin.backup
+            let keys = if let backup = job.source.backup { backup.keys } else { await job.keyCount }
             let isReal = job.options.mode == .real
-            call.record.effect = .restore(.finished(backup: manifest.id, keys: manifest.keys, isRehearsal: !isReal))
+            call.record.effect = .restore(.finished(backup: name, keys: keys, isRehearsal: !isReal))
             var finished = FinishedRestore(versions: await job.versions)
             finished.resources = await job.resourceCounts
             if job.options.mode == .rehearsal {
@@ -176,9 +220,9 @@ package final class RestoreService: Sendable {
             if job.options.mode != .drill {
                 let image = try await job.federationImage()
                 var plan = try await federation.plan(
-                    image, of: manifest.id, into: job.runtime.name, job.options, in: context)
-                if isReal { try await federation.carryOut(plan, of: manifest.id, at: job.runtime, in: context) }
-                plan.time = manifest.time
+                    image, of: name, into: job.runtime.name, job.options, in: context)
+                if isReal { try await federation.carryOut(plan, of: name, at: job.runtime, in: context) }
+                plan.time = job.source.origin.time
                 if image != nil { finished.federation = plan }
             }
             if isReal {

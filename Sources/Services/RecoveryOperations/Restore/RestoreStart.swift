@@ -12,7 +12,10 @@ struct RestoreStart: Sendable {
     private static let entriesOfLiveRestore: UInt64 = 32
 
     let step: RestoreStartStep
-    private let origin: Restoration.Origin
+    /// Whether the placement has to be closed for the source first.
+    private var closesFirst = false
+    private let source: RestoreSource
+    private var origin: Restoration.Origin { source.origin }
     private let options: RestoreOptions
     private let runtime: PlacementRuntime
     private let core: NodeCore
@@ -24,7 +27,7 @@ struct RestoreStart: Sendable {
         _ source: RestoreSource, _ options: RestoreOptions, at runtime: PlacementRuntime, of core: NodeCore,
         in context: RequestContext
     ) async throws(KMSError) {
-        origin = source.origin
+        self.source = source
         self.options = options
         self.runtime = runtime
         self.core = core
@@ -34,8 +37,13 @@ struct RestoreStart: Sendable {
             step = .load
             return
         }
+        guard !options.givesWay(at: runtime) else {
+            (step, closesFirst) = try RestoreStartStep.givingWay(
+                from: record, in: runtime.view, to: source.origin, opening: options.opening)
+            return
+        }
         step = try RestoreStartStep.next(
-            from: record, in: runtime.view, to: origin, opening: options.opening, replaces: options.replaces)
+            from: record, in: runtime.view, to: source.origin, opening: options.opening, replaces: options.replaces)
     }
 
     /// The placement's record, once it is plain that no other restore is running.
@@ -63,6 +71,9 @@ struct RestoreStart: Sendable {
 
     /// How many approvers the real run would wait for.
     func missingApprovals(for requester: String) throws(KMSError) -> UInt32 {
+        guard !closesFirst else {
+            return try runtime.view.missingApprovals(for: requester) { $0.contains("by \(source.name.phrase), with") }
+        }
         guard let present, step != .redo, present.restoring != origin.backup else { return 0 }
         guard step == .load || present.needsApproval(toBeReplacedBy: origin.backup) else { return 0 }
         return try runtime.view.missingApprovals(for: requester) { $0.contains("\"\(origin.backup)\", with") }
@@ -78,6 +89,7 @@ struct RestoreStart: Sendable {
                 .backup(.beginRestore(backup: origin.backup)), idempotencyKey: [], call: &call)
             return nil
         }
+        let present = closesFirst ? try await close(call: &call) : present
         var seen = present?.restoration?.attempt ?? 0
         if step == .replace {
             // A rehearsal compares the rows with the backup's, but a caller need not make one.
@@ -96,6 +108,19 @@ struct RestoreStart: Sendable {
             restoration.stage == .loading
         else { throw KMSError(Refusal(.restoreTakenOver)) }
         return restoration.attempt
+    }
+
+    /// Uses up the approval, and returns the record after it. The later steps need none, also after a kill.
+    private func close(call: inout Call) async throws(KMSError) -> PlacementRecord {
+        let noted = try await core.note(source, at: runtime, call: &call)
+        let effect = exchange(&call.record.effect, with: .restore(.closedForSource(origin.backup)))
+        let giveWay = HistoryCommand.giveWay(to: noted.name, digest: noted.digest)
+        try await core.proposer.propose(.backup(.history(giveWay)), idempotencyKey: [], call: &call)
+        call.record.effect = effect
+        guard let record = runtime.view.placement, record.successor == origin.backup else {
+            throw KMSError(Refusal(.restoreTakenOver))
+        }
+        return record
     }
 }
 
