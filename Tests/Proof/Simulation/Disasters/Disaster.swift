@@ -1,7 +1,5 @@
 import KeyModel
-import KeyReplication
 import Raft
-import Storage
 
 /// The one disaster of a run, and how far operators have come with it.
 struct Disaster {
@@ -42,6 +40,9 @@ struct Disaster {
     var jobs: [Job] = []
     /// Nil unless the survivors are to be lost too.
     var fencedRecovery: FencedRecovery?
+    var planned = PlannedRecovery()
+    /// Counts the remnants, and so names them.
+    var remnantsWritten = 0
     /// Nil until a holder begins to miss epoch keys.
     var lostEpochKey: LostEpochKey?
     /// By group: how often operators may still abandon an attempt, or take over one that runs.
@@ -58,25 +59,4 @@ struct Disaster {
     var overtaken: Set<GroupID> = []
     /// By group: the disks that a restore has named because its backup does not.
     var laterHolders: [GroupID: [ReplicaID]] = [:]
-}
-
-/// A backup, whose shares are always at hand.
-struct SimulatedBackup {
-    let origin: Restoration.Origin
-    let items: [BackupItem]
-    let image: KeyImage
-
-    init(of view: KeyView, group: GroupID, in store: any NodeStore) throws {
-        image = view.image()
-        let bodies = image.hasStoredBodies ? try SnapshotBodySource(store.snapshot(of: group)) : nil
-        items = try BackupRuns(of: image, issued: image, bodies: bodies).allItems()
-        let position = HistoryPosition(
-            generation: image.placement?.generation ?? 0, term: image.position.term.rawValue,
-            index: image.position.index.rawValue)
-        origin = Restoration.Origin(
-            backup: "b\(position.generation)t\(position.term)i\(position.index)", group: group.rawValue,
-            position: position, time: 0)
-    }
-
-    var name: String { origin.backup }
 }

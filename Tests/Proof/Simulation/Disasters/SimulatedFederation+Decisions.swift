@@ -109,6 +109,7 @@ extension SimulatedFederation {
     func proceed(_ job: Disaster.Job, at node: SimulatedNode, _ step: @escaping () -> Void) {
         let delay = 2 * plan.distance + random.milliseconds(0..<(random.draw(below: 4) == 0 ? 600 : 20))
         job.busyUntil = now + delay + 100_000_000
+        guard !isCommandKilled() else { return }
         schedule(at: now + delay) { [process = node.process] in self.run(step, in: process, of: node) }
     }
 

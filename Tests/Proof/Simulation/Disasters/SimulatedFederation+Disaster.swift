@@ -14,6 +14,7 @@ extension SimulatedFederation {
     var pendingDisaster: String? {
         guard plan.hasDisaster, disaster.stage != .over else { return nil }
         if disaster.stage == .ahead { return "the federation never was ready for its disaster" }
+        if plan.followsPlans { return "the plan has \(disaster.planned.lastPlan)" }
         if let group = disaster.toRecover.first(where: { !worksAgain($0) }) {
             return "group \(group.rawValue) is not recovered"
         }
@@ -29,6 +30,7 @@ extension SimulatedFederation {
         disaster.dueAt = now + random.milliseconds(1000..<4000)
         makeBackups()
         if plan.hasLineages { writeToEveryDirectory() }
+        if plan.followsPlans { writeOnBothSides() }
         if plan.faults.contains(.earlierDisks) { beginEarlierDisks() }
         if plan.faults.isSuperset(of: [.restores, .turnover]) { restoreKeysNowAndThen() }
     }
@@ -40,7 +42,11 @@ extension SimulatedFederation {
             for node in nodes where node.condition == .running { judgeConnections(of: node) }
             if let recovery = disaster.fencedRecovery { advance(recovery) }
             for place in disaster.losses.indices.reversed() { manageLoss(place) }
-            for job in disaster.jobs where job.busyUntil <= now { work(on: job) }
+            if plan.followsPlans {
+                guard followPlan() else { return }
+            } else {
+                for job in disaster.jobs where job.busyUntil <= now { work(on: job) }
+            }
             let placements = (disaster.toRecover + disaster.toRestore).filter { $0 != SimulationPlan.directory }
             let areOpen = placements.allSatisfy { checker.groups[$0]?.mayLoseItsRows == false }
             if disaster.losses.isEmpty, areOpen, disaster.fencedRecovery?.pending == nil { disaster.stage = .over }
@@ -92,6 +98,7 @@ extension SimulatedFederation {
         let returnsAt = now + streams[.returningDisks].milliseconds(100..<6000)
         for number in lost { lose(node(number), among: lost, returningAt: returnsAt) }
         if plan.faults.contains(.missedMoves) { bringAbsentHolderBack() }
+        if plan.followsPlans { beginPlannedRecovery() }
     }
 
     /// The first placement is the one whose keys are destroyed and turned over.
@@ -100,7 +107,8 @@ extension SimulatedFederation {
         if plan.faults.contains(.missedRecoveries) { return chooseNodesThatMissRecovery() }
         if plan.hasLineages { return chooseMajority(of: target.voters) }
         if plan.hasLaterHolders, !manager.work[1].nonVoters.isEmpty { return manager.work[1].holders.sorted() }
-        let holders = plan.placements[random.draw(below: 2) * random.draw(below: plan.placements.count)].holders
+        let place = random.draw(below: 2) * random.draw(below: plan.placements.count)
+        let holders = plan.placements[plan.followsPlans ? 0 : place].holders
         let losesAll =
             plan.faults.contains(.restores) && (!plan.faults.contains(.recoveries) || random.draw(below: 2) == 0)
         // One node at least has to keep the directory.
@@ -157,7 +165,7 @@ extension SimulatedFederation {
     private func manageLoss(_ place: Int) {
         let loss = disaster.losses[place]
         let node = loss.node
-        if let time = loss.returnsAt, now >= time {
+        if let time = loss.returnsAt, now >= time, !disaster.planned.emptied.contains(node.number) {
             record(.fault, node, "RETURNS with its old disk")
             events.note(.diskReturned)
             disaster.losses[place].returnsAt = nil
@@ -165,7 +173,7 @@ extension SimulatedFederation {
             restart(node)
         }
         if let time = loss.meetsAt, now >= time { greetSurvivors(from: node) }
-        guard disaster.fencedRecovery?.needs(node) != true else { return }
+        guard !plan.followsPlans, disaster.fencedRecovery?.needs(node) != true else { return }
         guard disaster.toRecover.allSatisfy(worksAgain), let entry = target.directory.node(UInt16(node.number)) else {
             return
         }
@@ -193,7 +201,7 @@ extension SimulatedFederation {
         for other in nodes { network.setSevered(node.number, other.number, other.isGivenUp) }
     }
 
-    private func replaceDisk(of node: SimulatedNode, as entry: DirectoryNode) {
+    func replaceDisk(of node: SimulatedNode, as entry: DirectoryNode) {
         node.isSwitchedOff = true
         crash(node, isSeen: true, restartAfter: 0)
         destroyDiskIfForgotten(of: node)

@@ -77,7 +77,7 @@ extension SimulatedFederation {
             if isFirstTime, !recovery.isUnaware, random.draw(below: 2) == 0 { awaitUnappliedVersion(recovery) }
         case .recovering: if recovery.job.busyUntil <= now { continueFromSource(recovery) }
         case .recovered:
-            for node in recovery.returning { rejoinWithStores(node, in: recovery) }
+            for node in recovery.returning { _ = rejoinWithStores(node) }
             stopEarlierHistory(in: recovery)
         }
     }

@@ -16,28 +16,32 @@ extension SimulatedFederation {
         return !needed.isEmpty && needed.allSatisfy { holder.store[$0.number] != nil }
     }
 
-    func rejoinWithStores(_ node: SimulatedNode, in recovery: FencedRecovery) {
+    /// Takes the next step, and returns whether the node is back.
+    func rejoinWithStores(_ node: SimulatedNode) -> Bool {
         guard node.condition == .running, node.hasStoredFence, let judge = leader(of: SimulationPlan.directory)
-        else { return }
+        else { return false }
         // A fenced node goes on asking its peers, which tells them of its disk and brings it their offer.
         guard let offer = judge.peerDisks.judge(node.hello).refusal?.offer, offer.store == node.storeID else {
-            return rejoin(node, keepingStores: true)
+            rejoin(node, keepingStores: true)
+            return false
         }
         do {
             try FenceFacts.prepareRejoin(of: node.disk, directory: SimulationPlan.directory)
         } catch {
-            return crash(node, drawCrashMode(), isSeen: true, restartAfter: 100_000_000)
+            crash(node, drawCrashMode(), isSeen: true, restartAfter: 100_000_000)
+            return false
         }
         crash(node, isSeen: true, restartAfter: 0)
         for known in plan.placements.compactMap({ checker.groups[$0.group] }) {
             known.strays[SimulatedNode.replica(of: node.number, offer.incarnation)] = known.strays[node.replica]
         }
         node.incarnation = offer.incarnation
-        recovery.returning.removeAll { $0 === node }
+        disaster.fencedRecovery?.returning.removeAll { $0 === node }
         disaster.losses.removeAll { $0.node === node }
         takeBack(node)
         record(.management, node, "keeps its stores as \(node.replica.label)")
         restart(node)
+        return true
     }
 
     // MARK: `placement recover`
@@ -55,11 +59,13 @@ extension SimulatedFederation {
     /// The loop of `PlacementController` that asks the leader whether a kept replica may go.
     func removeIfSuperseded(by row: DirectoryGroup, at node: SimulatedNode) {
         let group = GroupID(row.id)
-        guard row.maySupersedeReplica(of: node.replica.node), let leader = leader(of: group), answers(leader, node),
+        let level = node.directory.state.cluster?.featureLevel ?? 0
+        guard row.maySupersedeReplica(of: node.replica.node, at: level), let leader = leader(of: group),
+            answers(leader, node),
             row.possibleLeaders(beside: node.replica).contains(leader.replica),
             let needed = leader.view(of: group)?.neededCheckValues, let live = leader.logReport(of: group)
         else { return }
-        guard live.supersedes(node.lastPosition(of: group)) else { return events.note(.laterHistoryKept) }
+        guard live.supersedes(node.lastPosition(of: group), at: level) else { return events.note(.laterHistoryKept) }
         checker.require(
             checker.groups[group]?.isLost == false, "I90",
             "group \(group.rawValue): \(node.name) removes its kept replica before a recovery has chosen a history")

@@ -16,7 +16,7 @@ extension SimulatedFederation {
         if worksAgain(job.group) {
             if job.group != SimulationPlan.directory { advanceRestore(job, at: node) }
         } else if disaster.toRestore.contains(job.group) {
-            found(job, at: node)
+            if let backup = disaster.backups[job.group]?.last { found(job, at: node, for: backup.origin.position) }
         } else {
             recoverFromLatestReplica(job)
         }
@@ -46,7 +46,9 @@ extension SimulatedFederation {
             var confirmed = request
             confirmed.shownIndex = shown.best.log.last.index.rawValue
             confirmed.approvals = approvals(of: shown, at: node)
-            if job.group != SimulationPlan.directory { confirmed.opening = drawOpening() }
+            if job.group != SimulationPlan.directory {
+                confirmed.opening = plan.followsPlans ? Restoration.Opening(redoes: true) : drawOpening()
+            }
             proceed(job, at: node) { self.confirm(confirmed, for: job, at: node) }
         }
     }
@@ -157,9 +159,8 @@ extension SimulatedFederation {
     // MARK: `restore`
 
     /// Begins the history of a group whose replicas are all empty.
-    private func found(_ job: Disaster.Job, at node: SimulatedNode) {
-        guard let name = placementName(of: job.group), let backup = disaster.backups[job.group]?.last?.origin.position
-        else { return }
+    func found(_ job: Disaster.Job, at node: SimulatedNode, for backup: HistoryPosition) {
+        guard let name = placementName(of: job.group) else { return }
         let decision = { (evidence: NodeEvidence) throws(KMSError) in
             try FoundingStep.next(for: backup, of: name, given: evidence)
         }
@@ -185,10 +186,17 @@ extension SimulatedFederation {
 
     func rejoin(_ lost: SimulatedNode, keepingStores: Bool) {
         guard let judge = leader(of: SimulationPlan.directory),
-            let entry = judge.directory.state.node(UInt16(lost.number)),
+            let entry = judge.directory.state.node(UInt16(lost.number))
+        else { return }
+        var disks = KnownDisks(of: entry, in: judge.peerDisks)
+        // A plan passes on what the fenced node says of its disk.
+        if plan.followsPlans, keepingStores {
+            disks.fenced = FencedDisk(incarnation: lost.incarnation, store: lost.storeID, firstLineage: 0)
+        }
+        guard
             let steps = try? RejoinStep.all(
-                for: entry, keepingStores: keepingStores, disks: KnownDisks(of: entry, in: judge.peerDisks),
-                seenBy: judge.name, isConnected: isConnected(judge, to: ReplicaID(entry.replica)))
+                for: entry, keepingStores: keepingStores, disks: disks, seenBy: judge.name,
+                isConnected: isConnected(judge, to: ReplicaID(entry.replica)))
         else { return }
         take(steps[...], for: entry, at: judge)
     }

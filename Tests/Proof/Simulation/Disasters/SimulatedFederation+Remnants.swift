@@ -9,22 +9,31 @@ import Storage
 final class SimulatedRemnant {
     let group: GroupID
     let rule: Placement
-    let keys: [Key]
+    let contents: SimulatedBackup
     let epochKeys: SimulatedEpochStore
     /// As the product reads them back from the items.
     let versions: [HeldVersion]
     /// Whether the placement has said that it lacks some of them.
     var isSource = false
+    /// Whether it comes from a disk that turned up late. Operators may have attested that disk's wipe.
+    var isSalvaged = false
+    /// The result of its last review, and whether it shared no mark with the placement then.
+    var review: (standing: RemnantVerdict.Standing, isUnrelated: Bool)?
 
-    init(of group: GroupID, _ rows: FinalRows, under rule: Placement, epochKeys: SimulatedEpochStore) throws {
+    init(_ name: SourceName, of group: GroupID, _ rows: FinalRows, epochKeys: SimulatedEpochStore, rule: Placement)
+        throws
+    {
         self.group = group
         self.rule = rule
         self.epochKeys = epochKeys
-        keys = rows.image.keys.filter { $0.origin == nil }
+        contents = SimulatedBackup(
+            name, of: group, rows.image, items: try rows.runs.allItems(), trail: rows.trailAsSource ?? Trail())
         var collector = HeldVersionCollector()
-        for item in try rows.runs.allItems() { collector.take(item, digest: epochKeys.digest) }
+        for item in contents.items { collector.take(item, digest: epochKeys.digest) }
         versions = collector.versions
     }
+
+    var keys: [Key] { contents.image.keys.filter { $0.origin == nil } }
 }
 
 /// The loops of `RemnantKeeper` around the production replay, comparison and verdict.
@@ -33,17 +42,8 @@ extension SimulatedFederation {
 
     /// Returns false if the rows cannot be read. The replica must stay then.
     func keepRemnant(of group: GroupID, at node: SimulatedNode) -> Bool {
-        let replica = KeyReplica(
-            view: KeyView(resourceCatalog: ResourceHistory.catalog), verifier: SymbolicVerifier(),
-            idempotencyLimit: plan.idempotencyLimit)
         do {
-            let rows = try FinalRows(of: ReplicaState(of: group, in: node.disk.store), replayingOn: replica)
-            guard let rule = rows.image.placement?.placement else { return true }
-            let remnant = try SimulatedRemnant(of: group, rows, under: rule, epochKeys: node.epochKeys[group] ?? [:])
-            if rows.image.placement?.stage != .discarding { checkHasAllVersions(remnant, of: node) }
-            node.remnants.append(remnant)
-            record(.management, node, about: group, "writes a remnant")
-            events.note(.remnantWritten)
+            if let remnant = try readRemnant(of: group, at: node) { keep(remnant, at: node) }
             return true
         } catch {
             checker.require(node.mustBeWiped, "I91", "\(node.name) cannot write a remnant of a sound disk: \(error)")
@@ -51,42 +51,105 @@ extension SimulatedFederation {
         }
     }
 
+    /// Nil for a replica without rows.
+    func readRemnant(of group: GroupID, at node: SimulatedNode) throws -> SimulatedRemnant? {
+        let replica = KeyReplica(
+            view: KeyView(resourceCatalog: ResourceHistory.catalog), verifier: SymbolicVerifier(),
+            idempotencyLimit: plan.idempotencyLimit)
+        let rows = try FinalRows(of: ReplicaState(of: group, in: node.disk.store), replayingOn: replica)
+        guard let record = rows.image.placement else { return nil }
+        disaster.remnantsWritten += 1
+        let name = SourceName(remnant: "r\(disaster.remnantsWritten)", at: node.name)
+        let remnant = try SimulatedRemnant(
+            name, of: group, rows, epochKeys: node.epochKeys[group] ?? [:], rule: record.placement)
+        if record.stage != .discarding { checkHasAllVersions(remnant, of: node) }
+        disaster.ancestries[group, default: [:]][name.description] = ancestry(ofWholeLogOf: group, at: node)
+        return remnant
+    }
+
+    func keep(_ remnant: SimulatedRemnant, at node: SimulatedNode) {
+        let position = remnant.contents.origin.position
+        guard !node.remnants.contains(where: { $0.group == remnant.group && $0.contents.origin.position == position })
+        else { return }
+        node.remnants.append(remnant)
+        owe(remnant.keys, in: remnant.group)
+        record(.management, node, about: remnant.group, "writes \(remnant.contents.source.phrase)")
+        events.note(.remnantWritten)
+    }
+
     func reviewRemnants(at node: SimulatedNode) {
         for remnant in node.remnants where random.draw(below: 4) == 0 {
-            guard let verdict = verdict(on: remnant, for: node) else { continue }
+            guard let judge = judge(of: remnant, for: node), isRecorded(remnant, of: node, by: judge),
+                let verdict = review(remnant, by: judge)
+            else { continue }
             if verdict.allowsErasure {
                 checkIsDispensable(remnant, at: node)
                 erase(remnant, at: node, .remnantErased)
-            } else if verdict.unknown.isEmpty {
+            } else if verdict.standing == .settled {
                 events.note(.remnantAwaitedVoters)
             } else if !exchange(&remnant.isSource, with: true) {
-                events.note(.remnantHadLostVersion)
-            } else if random.draw(below: 20) == 0 {
+                if !verdict.unknown.isEmpty { events.note(.remnantHadLostVersion) }
+            } else if !plan.followsPlans, random.draw(below: 20) == 0 {
                 // An operator removes the folder, so that the node's wipe can be attested.
                 erase(remnant, at: node, .remnantGivenUp)
             }
         }
+        // A merge that has just opened a remnant may put it on record again.
+        for remnant in node.erasedRemnants {
+            let name = remnant.contents.source
+            guard let judge = judge(of: remnant, for: node), judge.view(of: remnant.group)?.ledger.source(name) != nil
+            else { continue }
+            propose(.forgetRemnant(name, node: UInt16(node.number)), of: remnant.group, at: judge)
+        }
     }
 
     private func erase(_ remnant: SimulatedRemnant, at node: SimulatedNode, _ event: RareEvent) {
-        record(.management, node, about: remnant.group, event.name)
+        record(.management, node, about: remnant.group, "\(event.name): \(remnant.contents.name)")
         events.note(event)
         node.remnants.removeAll { $0 === remnant }
+        node.erasedRemnants.append(remnant)
+    }
+
+    /// A holder puts a remnant on record before it gives its verdict, at the feature level that has such records.
+    private func isRecorded(_ remnant: SimulatedRemnant, of node: SimulatedNode, by judge: SimulatedNode) -> Bool {
+        let (source, number) = (remnant.contents.record, UInt16(node.number))
+        guard let view = judge.view(of: remnant.group), view.featureLevel >= FeatureLevel.markedHistories,
+            !view.hasRecorded(source, ofNode: number)
+        else { return true }
+        propose(.noteRemnant(source, node: number, region: node.region), of: remnant.group, at: judge)
+        return false
+    }
+
+    private func propose(_ command: HistoryCommand, of group: GroupID, at node: SimulatedNode) {
+        record(.management, node, about: group, caseName(of: command))
+        let header = CommandHeader(proposedAt: node.clock.date(now), principal: "node/\(node.name)")
+        let payload = KeyCommandCodec.encode(KeyCommand(.backup(.history(command)), header: header))
+        submit(payload, to: group, at: node, for: .maintenance { _ in })
     }
 
     /// The leader stands for any holder after a quorum read.
-    private func verdict(on remnant: SimulatedRemnant, for node: SimulatedNode) -> RemnantVerdict? {
+    func judge(of remnant: SimulatedRemnant, for node: SimulatedNode) -> SimulatedNode? {
         let judges = node.directory.state.judges(
             ofRemnantOf: remnant.rule.name, under: remnant.rule.allowedJurisdictions)
-        guard let leader = leader(of: remnant.group), judges.contains(leader.replica), answers(leader, node),
-            let status = leader.core?.status(of: remnant.group), let holder = leader.holder(of: remnant.group),
+        checkMayLearn(of: remnant, judges)
+        guard node.condition == .running, let leader = leader(of: remnant.group), judges.contains(leader.replica),
+            answers(leader, node), let status = leader.core?.status(of: remnant.group),
             status.applied == checker.groups[remnant.group, on: leader.replica]?.lastApplied.index
         else { return nil }
         let voters = status.membership.voters
         let answering = voters.count { answers(self.node(SimulatedNode.number(of: $0)), leader) }
-        guard 2 * answering > voters.count else { return nil }
-        return RemnantVerdict(
-            on: remnant.versions, by: holder.view, members: status.membership, digest: holder.store.digest)
+        return 2 * answering > voters.count ? leader : nil
+    }
+
+    @discardableResult
+    func review(_ remnant: SimulatedRemnant, by judge: SimulatedNode) -> RemnantVerdict? {
+        guard let holder = judge.holder(of: remnant.group), let status = judge.core?.status(of: remnant.group),
+            let verdict = RemnantVerdict(
+                on: remnant.versions, of: remnant.contents.record, by: holder.view, members: status.membership,
+                digest: holder.store.digest)
+        else { return nil }
+        remnant.review = (verdict.standing, !remnant.contents.trail.isRelated(to: holder.view.history.trail))
+        return verdict
     }
 
     // MARK: Invariants
@@ -126,7 +189,8 @@ extension SimulatedFederation {
         }
     }
 
-    /// I92: a node erases a remnant only if a history with all its voters has or has destroyed each key version.
+    /// I92: a node erases a remnant only if a history with all its voters has or has destroyed each key version
+    /// that no operator has discarded.
     private func checkIsDispensable(_ remnant: SimulatedRemnant, at node: SimulatedNode) {
         guard let leader = leader(of: remnant.group), let view = leader.view(of: remnant.group),
             let voters = checker.groups[remnant.group, on: leader.replica]?.membership.value.voters
@@ -134,10 +198,11 @@ extension SimulatedFederation {
         checker.require(
             voters.count >= view.placement?.placement.replicas ?? .max && view.placement?.restoration == nil, "I92",
             "\(node.name) erases a remnant, and the placement is closed or has only \(voters.count) voters")
+        let discarded = disaster.planned.materials[remnant.group]?.discarded ?? []
         for key in remnant.keys {
-            for version in key.versions where version.wrapped != nil {
+            for version in key.versions where version.wrapped != nil && !discarded.contains(.init(version, of: key)) {
                 checker.require(
-                    view.key(key.id)?.key.version(version.number)?.accounts(for: version) == true, "I92",
+                    view.key(key.id)?.key.versions.contains { $0.accounts(for: version) } == true, "I92",
                     "\(node.name) erases the last copy of version \(version.number) of \(key.name)")
             }
         }
@@ -147,7 +212,8 @@ extension SimulatedFederation {
 extension KeyVersion {
     /// Whether this is the other version, with its material or destroyed.
     fileprivate func accounts(for other: KeyVersion) -> Bool {
-        state == .destroyed ? createdAt == other.createdAt : wrapped?.inner == other.wrapped?.inner
+        guard madeAs ?? number == other.madeAs ?? other.number else { return false }
+        return state == .destroyed ? createdAt == other.createdAt : wrapped?.inner == other.wrapped?.inner
     }
 }
 

@@ -18,21 +18,33 @@ extension SimulatedFederation {
         guard pendingDisaster != nil || phase == .trouble else { return }
         schedule(at: now + random.milliseconds(300..<1500)) { self.makeBackups() }
         sampleTrails()
+        if plan.followsPlans { makeBackupsOnLostSide() }
         for placement in plan.placements {
             let group = placement.group
-            guard let leader = leader(of: group), let wrapper = wrapper(at: leader, group), wrapper.opensAllTenantKeys,
-                wrapper.view.featureLevel >= FeatureLevel.safeRestores, !wrapper.view.tenants.isEmpty,
-                checker.groups[group]?.mayLoseItsRows == false,
-                !disaster.areBackupsStopped || disaster.backups[group] == nil
+            guard let leader = leader(of: group), checker.groups[group]?.mayLoseItsRows == false,
+                !disaster.areBackupsStopped || disaster.backups[group] == nil,
+                let backup = makeBackup(of: group, at: leader)
             else { continue }
-            let older = (disaster.backups[group] ?? []).suffix(Self.keptBackups - 1)
-            do {
-                let backup = try SimulatedBackup(of: wrapper.view, group: group, in: leader.disk.store)
-                disaster.backups[group] = older + [backup]
-                disaster.ancestries[group, default: [:]][backup.name] = sample(of: group, at: leader)?.ancestry
-            } catch {
-                checker.fail("I44", "\(leader.name) cannot make a backup: \(error)")
-            }
+            disaster.backups[group] = (disaster.backups[group] ?? []).suffix(Self.keptBackups - 1) + [backup]
+            if plan.followsPlans { store(backup, of: group, from: leader) }
+        }
+    }
+
+    /// Nil where a node would refuse.
+    func makeBackup(of group: GroupID, at node: SimulatedNode) -> SimulatedBackup? {
+        // A plan merges a backup without marks only if an operator names it.
+        let level = plan.followsPlans ? FeatureLevel.markedHistories : FeatureLevel.safeRestores
+        guard let wrapper = wrapper(at: node, group), wrapper.opensAllTenantKeys, wrapper.view.featureLevel >= level,
+            !wrapper.view.tenants.isEmpty, wrapper.view.placement?.restoration == nil
+        else { return nil }
+        do {
+            var backup = try SimulatedBackup(of: wrapper.view, group: group, in: node.disk.store)
+            backup.date = node.clock.date(now)
+            disaster.ancestries[group, default: [:]][backup.name] = ancestry(of: group, at: node)
+            return backup
+        } catch {
+            checker.fail("I44", "\(node.name) cannot make a backup: \(error)")
+            return nil
         }
     }
 
@@ -80,7 +92,7 @@ extension SimulatedFederation {
     }
 
     /// Proposes a step. `next` is called a while after it was accepted, with the index of its entry.
-    private func take(
+    func take(
         _ step: RestoreStep, for job: Disaster.Job, at node: SimulatedNode, then next: ((LogIndex) -> Void)? = nil
     ) {
         record(.management, node, about: job.group, "restore: \(caseName(of: step))")
@@ -97,17 +109,28 @@ extension SimulatedFederation {
 
     private func begin(_ job: Disaster.Job, _ record: PlacementRecord, at node: SimulatedNode) {
         let named = disaster.backups[job.group]?.first { $0.name == record.restoring }
-        guard let view = node.view(of: job.group), view.featureLevel >= FeatureLevel.safeRestores,
-            let group = node.directory.state.group(job.group.rawValue)
+        guard let view = node.view(of: job.group), mayBeginRestore(of: job.group, record, at: node),
+            let backup = named ?? anyBackup(of: job.group)
         else { return }
-        let isReady = view.epochStatus.current != nil && group.isSettled
-        // The founder closes the placement at once, and loads when the group is ready.
-        let isFounding = record.restoration == nil && group.founder?.replica == node.replica.rawValue
-        guard isReady || isFounding, let backup = named ?? anyBackup(of: job.group) else { return }
         let opening = drawOpening()
         let start = try? RestoreStartStep.next(
             from: record, in: view, to: backup.origin, opening: opening, replaces: false)
-        guard start == .load else { return }
+        if start == .load { begin(job, record, from: backup, opening, at: node) }
+    }
+
+    func mayBeginRestore(of group: GroupID, _ record: PlacementRecord, at node: SimulatedNode) -> Bool {
+        guard let view = node.view(of: group), view.featureLevel >= FeatureLevel.safeRestores,
+            let row = node.directory.state.group(group.rawValue)
+        else { return false }
+        // The founder closes the placement at once, and loads when the group is ready.
+        let isFounding = record.restoration == nil && row.founder?.replica == node.replica.rawValue
+        return isFounding || view.epochStatus.current != nil && row.isSettled
+    }
+
+    func begin(
+        _ job: Disaster.Job, _ record: PlacementRecord, from backup: SimulatedBackup, _ opening: Restoration.Opening,
+        at node: SimulatedNode
+    ) {
         let step = RestoreStep.begin(backup.origin, generation: 0, after: record.restoration?.attempt ?? 0, opening)
         take(step, for: job, at: node) { [unowned self] index in
             load(backup.items[...], of: backup, attempt: index.rawValue, opening, for: job, at: node)

@@ -2,6 +2,7 @@ import Cluster
 import KeyModel
 import KeyReplication
 import Raft
+import Storage
 
 /// One copy of a group's rows: what its trail says of where it comes from, and what the checker knows of that.
 struct TrailSample {
@@ -51,13 +52,23 @@ extension SimulatedFederation {
     }
 
     /// Nil while the rows are only a part of a backup.
-    func sample(of group: GroupID, at node: SimulatedNode) -> TrailSample? {
-        guard let history = checker.groups[group, on: node.replica], let last = node.published(of: group)?.applied
-        else { return nil }
+    private func sample(of group: GroupID, at node: SimulatedNode) -> TrailSample? {
         let view = node.view(of: group)
         guard let trail = view?.history.trail ?? node.directory.state.cluster?.trail,
             view?.placement?.stage != .loading, view?.placement?.stage != .discarding
         else { return nil }
+        let keys = (view?.image().keys ?? []).map { key in
+            (key.id, ["\(key.name) \(key.isEnabled) \(key.primary)"] + key.versions.map { "\($0.state)" })
+        }
+        return TrailSample(
+            holder: node.name, trail: trail, ancestry: ancestry(of: group, at: node),
+            keys: Dictionary(keys) { first, _ in first })
+    }
+
+    /// The commands that led to the replica's applied rows.
+    func ancestry(of group: GroupID, at node: SimulatedNode) -> Set<LogPosition> {
+        guard let history = checker.groups[group, on: node.replica], let last = node.published(of: group)?.applied
+        else { return [] }
         var ancestry: Set<LogPosition> = []
         for (index, entry) in history.applied.filter({ $0.key <= last }).sorted(by: { $0.key < $1.key }) {
             if case .key(let outcome) = history.outcomes[index], outcome.refusal == nil {
@@ -69,11 +80,15 @@ extension SimulatedFederation {
             }
             ancestry.insert(LogPosition(term: entry.term, index: index))
         }
-        let keys = (view?.image().keys ?? []).map { key in
-            (key.id, ["\(key.name) \(key.isEnabled) \(key.primary)"] + key.versions.map { "\($0.state)" })
-        }
-        return TrailSample(
-            holder: node.name, trail: trail, ancestry: ancestry, keys: Dictionary(keys) { first, _ in first })
+        return ancestry
+    }
+
+    /// The same with the entries that the replica has only stored.
+    func ancestry(ofWholeLogOf group: GroupID, at node: SimulatedNode) -> Set<LogPosition> {
+        guard let log = try? node.disk.store.log(of: group), let applied = node.published(of: group)?.applied,
+            let tail = try? log.entries(from: max(applied.next, log.firstIndex), to: log.lastIndex.next, maxBytes: .max)
+        else { return ancestry(of: group, at: node) }
+        return ancestry(of: group, at: node).union(tail.map(\.position))
     }
 
     /// I94: a trail contains the end of another copy exactly if its rows come from that entry. No key changes without

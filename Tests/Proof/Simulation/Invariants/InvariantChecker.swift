@@ -191,6 +191,7 @@ final class CheckedStateMachine: ReplicatedStateMachine {
     func didCommit(_ changes: TableChanges, at position: LogPosition) { inner.didCommit(changes, at: position) }
     func takeRelease() -> BackgroundWork? { inner.takeRelease() }
     func didLoad(_ table: any TableReader, at position: LogPosition) { inner.didLoad(table, at: position) }
+    func wouldLoseWrites(to table: any TableReader) -> Bool { inner.wouldLoseWrites(to: table) }
     func makeLoader() -> (any TableLoader)? { inner.makeLoader() }
     func didLoad(_ table: any TableReader, at position: LogPosition, readBy loader: any TableLoader) {
         inner.didLoad(table, at: position, readBy: loader)

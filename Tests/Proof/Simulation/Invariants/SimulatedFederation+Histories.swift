@@ -91,8 +91,9 @@ extension SimulatedFederation {
             known.loads.append((index, isComplete: true))
         case .abandon:
             events.note(.restoreAbandoned)
+            // Rows that give way to a source become a remnant, and I96 follows their versions.
             checker.require(
-                !(known.wraps.isFollowed && known.wraps.hasNewVersions), "I38",
+                !(known.wraps.isFollowed && known.wraps.hasNewVersions) || plan.followsPlans, "I38",
                 "entry \(index.rawValue) gives up rows with a version that no backup has")
             if let last = known.services.indices.last, known.services[last].end == nil {
                 known.services[last].end = index

@@ -19,6 +19,7 @@ extension SimulatedFederation {
     func checkKeys(of group: GroupID) {
         guard let known = checker.groups[group] else { return }
         let (history, view) = (known.wraps, known.wraps.view)
+        let first = history.checked.index.rawValue + 1
         while history.checked.index < view.position.index {
             history.checked.index = LogIndex(history.checked.index.rawValue + 1)
             follow(entryAt: history.checked.index, of: known)
@@ -31,6 +32,7 @@ extension SimulatedFederation {
         }
         if plan.faults.contains(.approvals) { checkApprovals(of: known) }
         if plan.hasDisaster { followRestores(of: known) }
+        if plan.followsPlans { followMerges(in: first..<history.checked.index.rawValue + 1, of: group, known) }
         guard history.isFollowed else { return }
         // A key in one cloud is mostly on too few disks as well, and only the first violation is reported.
         if plan.hasClouds { checkEpochClouds(in: group, history) }
@@ -38,12 +40,10 @@ extension SimulatedFederation {
         checkActivation(in: group, history)
         let holders = view.holders.map { ReplicaID($0.replica) }
         if view.featureLevel >= FeatureLevel.keyLifecycle { history.holders.formUnion(holders) }
-        // An abandoned history gives the same epoch numbers to other keys.
         let surviving = nodes.filter { holders.contains($0.replica) || $0.replica == known.start?.founder }
             .filter { !($0.isGivenUp && known.start != nil) }
-            .compactMap { $0.epochKeys[group] }
-            .reduce(into: SimulatedEpochStore()) { $0.merge($1) { first, _ in first } }
-        let wrapper = SymbolicWrapper(history: history, view: view, store: surviving, maker: .none)
+        let store = epochKeys(for: view, of: group, at: surviving)
+        let wrapper = SymbolicWrapper(history: history, view: view, store: store, maker: .none)
         if plan.faults.contains(.resources) { checkResources(of: group, by: wrapper) }
         let all = view.keys(limit: max(1, view.keyCount))
         let keys = all.filter { $0.key.origin == nil }
@@ -57,6 +57,15 @@ extension SimulatedFederation {
         for entry in keys {
             if entry.key.isExportable { checkExports(of: entry.key, in: history) }
             for place in (history.versions[entry.key.id] ?? []).indices { check(place, of: entry.key, group, wrapper) }
+        }
+    }
+
+    /// The keys of the rows' epochs on these disks. An abandoned history gives the same numbers to other keys.
+    func epochKeys(for view: KeyView, of group: GroupID, at nodes: [SimulatedNode]) -> SimulatedEpochStore {
+        nodes.compactMap { $0.epochKeys[group] }.reduce(into: SimulatedEpochStore()) { all, store in
+            all.merge(store.filter { view.epoch($0.key)?.keyCheckValue == [UInt8](bigEndian: $0.value) }) { own, _ in
+                own
+            }
         }
     }
 
@@ -157,7 +166,8 @@ extension SimulatedFederation {
                 "the receipt of \(name) is complete, and an epoch key of \(replica.label) leads to it")
         }
         for node in nodes {
-            let kept = node.remnants.filter { $0.group == group }.flatMap(\.epochKeys.values)
+            // A disk that turns up late reopens a receipt, which I98 checks.
+            let kept = node.remnants.filter { $0.group == group && !$0.isSalvaged }.flatMap(\.epochKeys.values)
             checker.require(
                 !kept.contains { history.leads(from: $0, to: known.key) }, "I35",
                 "the receipt of \(name) is complete, and a remnant of \(node.name) leads to it")

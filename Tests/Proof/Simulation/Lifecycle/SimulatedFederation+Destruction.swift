@@ -108,6 +108,16 @@ extension SimulatedFederation {
         generation: UInt64 = 0, of group: GroupID,
         at node: SimulatedNode
     ) {
+        let command = noteRequest(
+            body, expecting: key, overriding: clusters, generation: generation, of: group, at: node)
+        submit(KeyCommandCodec.encode(command), to: group, at: node, for: .maintenance { _ in })
+    }
+
+    /// Makes an operator's command, and tells the checker when it was asked for.
+    func noteRequest(
+        _ body: KeyCommand.Body, expecting key: KeyID? = nil, overriding clusters: [String] = [],
+        generation: UInt64 = 0, of group: GroupID, at node: SimulatedNode
+    ) -> KeyCommand {
         record(.management, node, about: group, body.words)
         // The number tells equal requests apart in the log.
         var header = CommandHeader(proposedAt: node.clock.date(now), principal: "operator/\(lastOperation)")
@@ -119,6 +129,6 @@ extension SimulatedFederation {
         let payload = KeyCommandCodec.encode(whole)
         checker.groups[group]?.wraps.transit.requests[payload] = (whole, now)
         if case .lifecycle(let command) = body { checker.groups[group]?.wraps.requests[payload] = (command, now) }
-        submit(payload, to: group, at: node, for: .maintenance { _ in })
+        return whole
     }
 }

@@ -196,6 +196,10 @@ extension KeyCommand.Body {
         case .lifecycle(.changeState(let name, _, let change)): "\(caseName(of: change)) \(name)"
         case .lifecycle(let command): caseName(of: command)
         case .transit(let command): "transit \(caseName(of: command.step))"
+        case .backup(.history(let command)): caseName(of: command)
+        case .backup(.merge(.key(let key, _), let source)):
+            "merge \(key.name) \(key.versions.map(\.number)) of \(source)"
+        case .backup(.merge(let step, let source)): "merge \(caseName(of: step)) of \(source)"
         case .object(let command): caseName(of: command)
         case .publication(.recordDelivery(let delivery)):
             "recordDelivery \(delivery.report.source) \(delivery.versions)\(delivery.grantsLease ? " lease" : "")"

@@ -67,9 +67,11 @@ extension SimulationPlan {
         }
         if isReconfigured, faults.contains(.turnover), !faults.contains(.partners) { draw(.nonVoters, 1, in: 2) }
         if !faults.isDisjoint(with: [.resources, .partners]) { draw(.caches, 1, in: 2) }
+        if hasDisaster, faults.isDisjoint(with: .notWithPlans) { draw(.plannedRecoveries, 2, in: 3) }
         draw(.backgroundWork, 1, in: 2)
         if admitsFloods { faults.insert(.floods) }
         if !isReconfigured, choice("scripted-disaster").draw(below: 4) == 0 { drawScriptedDisaster() }
+        if !faults.isDisjoint(with: [.disasters, .scripted]), !followsPlans { draw(.unmarkedHistories, 1, in: 4) }
     }
 
     /// The recoveries of the directory come twice, because they have the most ways to go.

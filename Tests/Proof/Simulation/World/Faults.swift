@@ -81,12 +81,18 @@ package struct Faults: OptionSet, Hashable, Sendable {
     package static let missedMoves = Faults(rawValue: 1 << 43)
     /// A holder cannot store the key of a new epoch, and the other holders are lost when that comes into use.
     package static let lostEpochKeys = Faults(rawValue: 1 << 59)
+    /// With `recoveries` or `restores`: operators follow `DisasterPlan`, and merge what the losing side has.
+    package static let plannedRecoveries = Faults(rawValue: 1 << 53)
+    /// The disaster strikes below feature level `markedHistories`, where rows have no trails.
+    package static let unmarkedHistories = Faults(rawValue: 1 << 57)
+    /// What a plan switches off: the writers whose models know no merge.
+    static let notWithPlans: Faults = [.notWithPartners, .partners, .approvals, .caches, .aimed, .unmarkedHistories]
     /// The faults that decide where the one placement of their run is. They switch most other faults off.
     package static let scripted: Faults = [.lineages, .missedMoves, .lostEpochKeys]
     /// The faults that stay on beside `scripted`.
     package static let withScripted: Faults = [
         .loss, .duplication, .reordering, .oneWayCuts, .partitions, .pauses, .crashes, .writeCrashes, .powerLoss,
-        .clockRates, .shortLogs, .partners,
+        .clockRates, .shortLogs, .partners, .unmarkedHistories,
     ]
     /// Writes carry their audit records, and every replica writes the rows of those.
     package static let auditRecords = Faults(rawValue: 1 << 36)
@@ -179,6 +185,7 @@ package struct Faults: OptionSet, Hashable, Sendable {
         (.backgroundWork, "background-work"), (.floods, "floods"),
         (.fencedRecoveries, "fenced-recoveries"), (.earlierDisks, "earlier-disks"),
         (.missedRecoveries, "missed-recoveries"), (.missedMoves, "missed-moves"), (.lostEpochKeys, "lost-epoch-keys"),
+        (.plannedRecoveries, "planned-recoveries"), (.unmarkedHistories, "unmarked-histories"),
         (.strandedAppends, "stranded-appends"), (.overtakenLoads, "overtaken-loads"), (.laterHolders, "later-holders"),
         (.staleBackups, "stale-backups"), (.lateDestructions, "late-destructions"), (.backlogs, "backlogs"),
     ]

@@ -14,6 +14,7 @@ extension SimulatedFederation {
         for (group, store) in node.epochKeys { checker.groups[group]?.wraps.lostDisks[node.replica] = store }
         node.epochKeys = [:]
         node.remnants = []
+        node.erasedRemnants = []
         node.auditRows = [:]
         node.file = target.endpoints
         do {

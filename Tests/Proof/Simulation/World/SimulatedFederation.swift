@@ -202,6 +202,7 @@ package final class SimulatedFederation {
 
     private func checkRest(_ group: GroupID) {
         checkKeys(of: group)
+        if plan.followsPlans { checkNothingIsOwed(in: group) }
         for node in nodes where node.condition == .running { checkStoredBodies(of: group, at: node) }
         for key in checker.groups[group]?.wraps.view.tenants.compactMap(\.current) ?? [] {
             events.note(.tenantKeyReplaced, UInt64(key.number.rawValue - 1))

@@ -89,7 +89,8 @@ struct SimulatedManager {
         guard plan.isReconfigured else { return [] }
         let usual = FeatureLevel.reconfiguration - (plan.faults.contains(.upgrades) ? 1 : 0)
         let beginsWithNonVoters = plan.hasNonVoters && !plan.faults.contains(.upgrades)
-        let level = plan.hasDisaster || beginsWithClouds(plan) || beginsWithNonVoters ? FeatureLevel.highest : usual
+        var level = plan.hasDisaster || beginsWithClouds(plan) || beginsWithNonVoters ? FeatureLevel.highest : usual
+        if plan.hasDisaster, plan.faults.contains(.unmarkedHistories) { level = FeatureLevel.markedHistories - 1 }
         var bodies: [DirectoryCommand.Body] = [.raiseFeatureLevel(level)]
         for placement in plan.placements {
             guard let rule = rule(of: placement, plan) else { continue }

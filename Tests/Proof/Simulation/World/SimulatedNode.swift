@@ -150,6 +150,8 @@ final class SimulatedNode {
     var isOutdated = false
     var epochKeys: [GroupID: SimulatedEpochStore] = [:]
     var remnants: [SimulatedRemnant] = []
+    /// Those whose erasure it reports to their placements.
+    var erasedRemnants: [SimulatedRemnant] = []
     /// Its topology file: the endpoints of all machines, in their order.
     var file: [EndpointPair] = []
     /// What its process listens at; it registers the last.

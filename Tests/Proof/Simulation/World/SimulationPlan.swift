@@ -69,6 +69,8 @@ package struct SimulationPlan: Hashable, Sendable {
 
     var hasDisaster: Bool { !faults.isDisjoint(with: [.recoveries, .restores]) }
 
+    var followsPlans: Bool { hasDisaster && faults.contains(.plannedRecoveries) && !faults.contains(.partners) }
+
     /// Whether the run is about lineages. Only such runs can be without a placement.
     var hasLineages: Bool { faults.contains(.fencedRecoveries) || placements.isEmpty }
 
@@ -100,6 +102,11 @@ package struct SimulationPlan: Hashable, Sendable {
             // Operators need some seconds in which all survivors answer.
             plan.pace = max(pace, 500_000_000)
         }
+        if followsPlans {
+            plan.faults.subtract(.notWithPlans)
+            // Merges come after the recovery, and are to fall into the trouble too.
+            plan.trouble += 15_000_000_000
+        }
         unused.name = Self.unused
         if plan.faults.contains(.placementRemovals) { plan.placements.append(unused) }
         for (place, placement) in plan.placements.enumerated() {
@@ -123,7 +130,8 @@ package struct SimulationPlan: Hashable, Sendable {
         plan.nodes = max(nodes, 3)
         plan.placements = []
         plan.clients = 0
-        if faults.contains(.missedRecoveries) { plan.faults.insert(.fencedRecoveries) }
+        // With marks, the holders of the earlier history could go on, and merge the later one.
+        if faults.contains(.missedRecoveries) { plan.faults.formUnion([.fencedRecoveries, .unmarkedHistories]) }
         if plan.faults.contains(.fencedRecoveries), var placement = placements.first {
             // On the directory's voters it loses its majority with the directory, and the fenced node has a replica.
             placement.group = GroupID(2)

@@ -161,6 +161,10 @@ package enum RareEvent: Int, Hashable, Sendable, CaseIterable {
     case remnantWritten, remnantHadUnappliedKey, remnantHadLostVersion, remnantAwaitedVoters, remnantErased
     case remnantGivenUp
     case trailContained, trailLackedWrite
+    case planEmptied, planInterrupted, fencedDiskReadmitted, diskSalvaged, lostWriteRepeated, warningAcknowledged
+    case remnantMerged, backupMerged, mergeLeftKey, sourceDiscarded, sourceReplacedSurvivor, namedBaseReplacedRows
+    case versionRenumbered, keyRenamed, destroyedOnlyInPlacement, destroyedOnlyInSource, rightNotMerged
+    case receiptAwaitedSource
     case auditRowWritten, auditRowNotRepeated, auditGapNoted
     case retentionShortened, pruneApproved
     case versionDelivered, rotationAwaitedPartner, lateAnswerRefused, keyWithheld, ownerEndedLease, leaseEndedByCount

@@ -171,7 +171,7 @@ struct SimulatedFederationTests {
         let rarest: Set<RareEvent> = [
             .leaderCrashInJoint, .outsiderWithheld, .stalenessRefusedUnderClockFault, .quarantined,
         ]
-        let scripted: [RareEvent] = MissedMoveTests.events + LostEpochKeyTests.events
+        let scripted: [RareEvent] = MissedMoveTests.events + LostEpochKeyTests.events + PlannedRecoveryTests.events
         let elsewhere =
             Self.changes.flatMap(\.events) + DisasterTests.kinds.flatMap(\.events) + PartnershipTests.events
             + LineageTests.kinds.flatMap(\.events) + scripted
