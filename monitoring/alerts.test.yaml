@@ -301,6 +301,15 @@ tests:
         exp_samples: [{labels: '{}', value: 1}]
   - interval: 1m
     input_series:
+      - {series: 'claviger_health{job="claviger",instance="a",check="remnant",placement="eu"}', values: 2x59 3x90}
+      - {series: 'claviger_health{job="claviger",instance="b",check="remnant",placement="eu"}', values: 2x59 3x90}
+    promql_expr_test:
+      - {expr: 'ALERTS{alertname="ClavigerSourceUnmerged"}', eval_time: 59m, exp_samples: []}
+      - expr: count(ALERTS{alertname="ClavigerSourceUnmerged",alertstate="firing"})
+        eval_time: 2h
+        exp_samples: [{labels: '{}', value: 1}]
+  - interval: 1m
+    input_series:
       - {series: 'claviger_health{job="claviger",instance="a",check="backup",placement="eu"}', values: 1x59 2x90}
       - {series: 'claviger_health{job="claviger",instance="a",check="disk"}', values: 2x150}
     promql_expr_test:

@@ -65,6 +65,15 @@ groups:
           reason: The node reports what makes claviger doctor exit with 1. Two minutes outlast a join or a rejoin.
           action: Run claviger doctor, which names the cause and the next command.
 
+      - alert: ClavigerSourceUnmerged
+        expr: max by (job, placement) (claviger_health{check="remnant"}) == 3
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "A remnant or a backup may have keys that placement {{ $labels.placement }} lacks"
+          reason: Data under those keys cannot be read, and destroyed keys stay alive there, until it is merged or discarded.
+          action: Keep all disks and backups, and run claviger recover.
+
       - alert: ClavigerHealthWarning
         expr: claviger_health{check!~"disk|limits|certificate"} == 2
         for: 15m

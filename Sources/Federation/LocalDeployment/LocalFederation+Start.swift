@@ -85,8 +85,9 @@ extension LocalFederation {
         }
         let files = layout.node(node.name)
         try checkPassphrase(of: files)
+        let disks = salvage.flatMap { ["--salvage", LocalLayout.absolute($0)] }
         let started = try DetachedProcess.spawn(
-            daemon, arguments: files.daemonArguments(topologyPath: topologyPath), environment: environment,
+            daemon, arguments: files.daemonArguments(topologyPath: topologyPath) + disks, environment: environment,
             log: files.logPath)
         try process(of: node).keep(started.pid)
         return started

@@ -8,6 +8,8 @@ package struct LocalFederation: Sendable {
     /// Absolute.
     package let topologyPath: String
     package let layout: LocalLayout
+    /// The data directories that the nodes salvage when they are started.
+    package var salvage: [String] = []
 
     /// Which hosts of a topology are this machine.
     package enum Hosts: Sendable {

@@ -34,6 +34,12 @@ struct Clavigerd: AsyncParsableCommand {
         help: "The profile: development or production. Production refuses the dev-file seal and an unoptimized build.")
     var profile: Profile = .development
     @Option(help: "The log level: trace, debug, info, notice, warning, error or critical.") var logLevel = "notice"
+    @Option(
+        help: ArgumentHelp(
+            "The data directory of a disk that has turned up. The node makes remnants of its placements for `claviger "
+                + "recover`, and changes nothing on that disk. Repeat the option for further disks.",
+            valueName: "old-data"))
+    var salvage: [String] = []
     @OptionGroup var renewal: SignerOptions
     @OptionGroup var audit: AuditOptions
     @OptionGroup var threads: ThreadOptions
@@ -62,13 +68,14 @@ struct Clavigerd: AsyncParsableCommand {
         signal(SIGHUP, SIG_IGN)
         _ = claviger_forbid_dumps()
         let logger = Logger(label: "clavigerd")
-        let settings: NodeSettings
+        var settings: NodeSettings
         do {
             settings = try NodeSettings(
                 topologyPath: topology, node: node, data: data, identityPath: identity,
                 passphrasePath: sealPassphraseFile, sealsPath: seals, renewal: renewal, audit: audit,
                 threads: threads.plan, isProduction: profile == .production, descriptorLimit: DescriptorLimit.raise(),
                 httpCertificate: httpCertificate, kmip: kmip)
+            settings.salvage = salvage
         } catch {
             complain("\(error)")
             throw ExitCode(2)

@@ -169,6 +169,7 @@ extension Node {
             if status.isStopped {
                 replica.stopped = reasons[status.group.rawValue].flatMap { $0 } ?? "see the node's log for the reason"
             }
+            replica.hasDiverged = status.hasDiverged
             replica.age = runtime?.age(now: monotonicNow()).map { $0 / 1_000_000 }
             replica.maximumAge = runtime?.view.placement.map { UInt64(max(0, $0.placement.maxStaleness)) }
             return replica

@@ -95,7 +95,7 @@ extension Node {
         return Membership(voters: voters.sorted(), learners: learners.sorted())
     }
 
-    static func log(_ notice: ShardNotice, to logger: Logger, recovery: String) {
+    static func log(_ notice: ShardNotice, to logger: Logger) {
         switch notice {
         case .leaderChanged(let group, let term, let leader):
             logger.notice(
@@ -124,7 +124,7 @@ extension Node {
                 "group stopped", metadata: [LogKey.raftGroup: "\(group.rawValue)", LogKey.errorReason: "\(reason)"])
         case .quarantined(let group, let reason):
             logger.critical(
-                "this node lost acknowledged state: \(recovery)",
+                "this node lost acknowledged state: keep its disk, and run `claviger recover`",
                 metadata: [LogKey.raftGroup: "\(group.rawValue)", LogKey.errorReason: "\(reason)"])
         }
     }

@@ -79,7 +79,7 @@ struct NodeResources {
                 let observer = changes.observer(of: stored.group, placement: name.rawValue)
                 return (TrackedReplica(KeyReplica(view: view, observer: observer), noting: changed), [])
             },
-            observer: { Node.log($0, to: logger, recovery: settings.recovery) },
+            observer: { Node.log($0, to: logger) },
             fatal: { error in
                 ProcessLog.exit(70, after: "clavigerd: \(error); exiting immediately\n")
             })

@@ -22,6 +22,8 @@ struct NodeSettings: Sendable {
     var isProduction: Bool
     var threads: ThreadPlan
     var descriptors: DescriptorPlan
+    /// The data directories of disks that have turned up.
+    var salvage: [String] = []
 
     init(
         topologyPath: String, node name: String, data: String, identityPath: String, passphrasePath: String?,

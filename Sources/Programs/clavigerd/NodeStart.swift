@@ -26,7 +26,9 @@ struct NodeStart: Service {
         do {
             try await seals.listen()
             if try await unseal(seals) {
-                try await NodeService(node: Node(settings, seals: seals, logger: logger), logger: logger).run()
+                let node = try Node(settings, seals: seals, logger: logger)
+                try await DiskSalvage.run(for: node)
+                try await NodeService(node: node, logger: logger).run()
             }
         } catch {
             await seals.close()

@@ -30,11 +30,13 @@ struct RemnantFiles: Sendable {
         guard let record = rows.image.placement else { return nil }
         var manifest = RemnantManifest(placement: placement.rawValue, time: core.wallClock())
         manifest.jurisdictions = record.placement.allowedJurisdictions
+        try checkResidency(of: manifest)
         manifest.group = group.rawValue
         manifest.generation = record.generation
         manifest.term = rows.image.position.term.rawValue
         manifest.index = rows.image.position.index.rawValue
         manifest.trail = rows.trailAsSource
+        manifest.logStart = rows.logStart
         var hash = SHA256()
         try Self.eachPlaintext(of: rows.runs) { hash.update(data: $0) }
         manifest.contents = Hexadecimal.encode(hash.finalize())
@@ -42,18 +44,35 @@ struct RemnantFiles: Sendable {
         let digests = MaterialDigests(of: placement, at: core) { keys[$0.rawValue] }
         let expected = Set(HeldVersion.all(in: rows.image, digest: digests.digest))
         if let earlier = try find(manifest, with: expected) { return (earlier, false) }
-        let name = try store.write(manifest, epochKeys: keys) { take in try Self.eachPlaintext(of: rows.runs, take) }
+        let name = try store.write(manifest, epochKeys: keys) { take in
+            // A merge must know what to repeat before it adds a key.
+            for plaintext in BackupChunks.encode(rows.writes.map { .write($0) }) where !plaintext.isEmpty {
+                try take(plaintext)
+            }
+            try Self.eachPlaintext(of: rows.runs, take)
+        }
         try readBack(name, expecting: expected)
         return (name, true)
     }
 
     /// As `write`, for a remnant of another disk.
     func copy(_ original: RemnantName, from other: RemnantStore) throws -> (name: RemnantName, isNew: Bool) {
+        let manifest = try other.open(original).manifest
+        try checkResidency(of: manifest)
         let expected = Set(try RemnantFiles(store: other, core: core).read(original).versions)
-        if let earlier = try find(other.open(original).manifest, with: expected) { return (earlier, false) }
+        if let earlier = try find(manifest, with: expected) { return (earlier, false) }
         let name = try store.copy(original, from: other)
         try readBack(name, expecting: expected)
         return (name, true)
+    }
+
+    /// Fourth lock: a disk that turns up may come from any region.
+    private func checkResidency(of manifest: RemnantManifest) throws {
+        let rule = Placement(name: try PlacementName(manifest.placement), allowedJurisdictions: manifest.jurisdictions)
+        guard core.locks.enforces(.receive), !rule.permits(region: core.region) else { return }
+        throw KMSError(
+            .sovereigntyViolation,
+            "region \(core.region.name) may not hold it: salvage the disk at a node inside the placement")
     }
 
     /// An earlier attempt may have stopped after the remnant, or after the epoch keys were wiped too.

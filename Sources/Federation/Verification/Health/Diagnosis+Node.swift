@@ -69,7 +69,9 @@ extension Diagnosis {
         for replica in node.replicas {
             guard let complaint = Self.complaint(about: replica) else { continue }
             let advice = Self.advice(about: replica, at: node.name)
-            add(.warning, .node, node.name, complaint, advice: advice, placement: replica.placement)
+            add(
+                replica.hasDiverged ? .failure : .warning, .node, node.name, complaint, advice: advice,
+                placement: replica.placement)
         }
         let refusesSome = node.placements.contains { if case .refuses = $0.service { true } else { false } }
         guard findings.count == before, node.standing == .member else { return }
@@ -78,6 +80,10 @@ extension Diagnosis {
 
     private static func advice(about replica: NodeFacts.Replica, at node: String) -> String {
         guard let reason = replica.stopped else { return readLog }
+        guard !replica.hasDiverged else {
+            return "the replica and its leader have different histories: keep this disk, and run 'claviger recover'"
+        }
+        // A node before 0.4 tells that in words alone, and cannot be fenced by an order.
         let rejoin = "claviger node rejoin \(node)"
         if reason.hasPrefix("this replica is quarantined") {
             return

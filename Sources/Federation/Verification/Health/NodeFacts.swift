@@ -37,6 +37,8 @@ package struct NodeFacts: Sendable {
         package var stopped: String?
         /// Whether it has stopped with its log intact, so that a recovery can continue it.
         package var isFenced = false
+        /// Whether it has stopped because its log contradicts that of its group. Nodes before 0.4 do not tell.
+        package var hasDiverged = false
         /// Milliseconds since a quorum confirmed it; nil for never.
         package var age: UInt64?
         /// The age in milliseconds up to which it serves; nil where no limit is known.

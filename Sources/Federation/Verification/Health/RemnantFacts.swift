@@ -3,7 +3,7 @@ package struct RemnantFacts: Sendable {
     /// How the remnant stands to its placement.
     package enum Standing: Sendable {
         case notCompared
-        /// It has so many versions that the placement does not know.
+        /// It must be merged or discarded, and has so many versions that the placement does not know.
         case source(keyVersions: Int, secretVersions: Int)
         case awaitsFullStrength
         case unreadable
@@ -24,27 +24,27 @@ package struct RemnantFacts: Sendable {
 }
 
 extension Diagnosis {
-    /// A remnant is a failure unless the placement is known to have all its keys and secrets.
+    /// A remnant is a failure unless the placement is known to need nothing of it.
     mutating func examine(_ remnant: RemnantFacts, of node: String) {
         let name = remnant.placement
-        let giveUp = "To give it up for good, remove \(remnant.folder) from the node's data directory"
         let (severity, text, advice): (Severity, String, String) =
             switch remnant.standing {
             case .source(let keyVersions, let secretVersions):
                 (
                     .failure, "with \(Self.count(keyVersions, secretVersions)) that the placement lacks",
-                    "keep this disk. If a backup has them, add them with 'claviger restore \(name) --tenant NAME'. "
-                        + giveUp
+                    "keep this disk, and run 'claviger recover', which merges it or says what that needs"
                 )
             case .notCompared:
                 (
                     .failure, "that no holder has compared with the placement yet",
-                    "keep this disk. The comparison needs a quorum of \(name), and a holder of this version"
+                    "keep this disk, and run 'claviger recover'. The comparison needs a quorum of \(name), and a holder "
+                        + "of this version"
                 )
             case .unreadable:
                 (
                     .failure, "that cannot be read",
-                    "keep this disk, and see the node's log for the cause. \(giveUp)"
+                    "keep this disk, and see the node's log for what is wrong with \(remnant.folder) in its data "
+                        + "directory. Then run 'claviger recover'"
                 )
             case .unwritten:
                 (
@@ -54,7 +54,7 @@ extension Diagnosis {
                 )
             case .awaitsFullStrength:
                 (
-                    .warning, "whose keys and secrets the placement has too",
+                    .warning, "that the placement no longer needs",
                     "the node erases it once \(name) is open and has all its voters"
                 )
             }
@@ -64,6 +64,7 @@ extension Diagnosis {
 
     private static func count(_ keyVersions: Int, _ secretVersions: Int) -> String {
         let counts = [(keyVersions, "key version"), (secretVersions, "secret version")].filter { $0.0 > 0 }
+        guard !counts.isEmpty else { return "writes" }
         return counts.map { count, noun in "\(count) \(noun)\(count == 1 ? "" : "s")" }.joined(separator: " and ")
     }
 }

@@ -17,7 +17,7 @@ package struct RemnantManifest: Codable, Hashable, Sendable {
     /// The last entry of the replica's log.
     package var term: UInt64 = 0
     package var index: UInt64 = 0
-    /// SHA-256 of all plaintexts, by which a node finds that it has written these rows before.
+    /// SHA-256 of the plaintexts of its rows, by which a node finds that it has written these rows before.
     package var contents = ""
     /// SHA-256 of each chunk as it is stored, in the order of their items.
     package internal(set) var chunks: [String] = []
@@ -30,7 +30,7 @@ package struct RemnantManifest: Codable, Hashable, Sendable {
         set { marks = newValue.flatMap(TrailText.init) }
     }
 
-    /// The last write before those that its items of writes cover. Nil if it has no such items, or they cover all.
+    /// The last write before those that its items of writes cover. Nil if they cover all, or it has no marks.
     package var logStart: TrailPlace? {
         get { writesAfter.flatMap(TrailPlace.init(text:)) }
         set { writesAfter = newValue?.text }

@@ -59,7 +59,9 @@ package struct PlacementState: Sendable {
             found.add(.epochKeyMissing, voter.node)
         }
         for former in lifecycle.formerHolders where former.wipe.confirmedAt == nil {
-            found.add(.formerHolderNotWiped, "\(former.wipe.node) disk \(former.wipe.incarnation)")
+            let wipe = former.wipe
+            let isOfRemnants = wipe.incarnation == MergeSource.remnantIncarnation
+            found.add(.formerHolderNotWiped, "\(wipe.node) \(isOfRemnants ? "remnants" : "disk \(wipe.incarnation)")")
         }
         if voting.count < rule.replicas { found.add(.tooFewHolders, "\(voting.count) of \(rule.replicas)") }
         // While a replica moves, or one is missing, the numbers say nothing about the spread.

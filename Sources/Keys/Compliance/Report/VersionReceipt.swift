@@ -141,7 +141,8 @@ extension DestructionReceipt {
     var tables: [Report.Table] {
         let holderTable = Report.Table(
             "holders", ["node", "incarnation", "region", "confirmed", "attestedBy"],
-            note: "Each has to confirm that it wiped the keys that lead to the version.", of: holders
+            note: "Each has to confirm that it wiped the keys that lead to the version." + holders.noteOnRemnants,
+            of: holders
         ) {
             [
                 .text($0.node), .number(UInt64($0.incarnation)), .text($0.region), .date($0.confirmedAt),
@@ -172,5 +173,13 @@ extension DestructionReceipt {
             return "destroyed and gone from every live store; backups may have it until \(TimeText.date(date))"
         }
         return "destroyed, and gone from every live store and every backup"
+    }
+}
+
+extension [Wipe] {
+    /// Explains a number that no disk has, if it is listed.
+    fileprivate var noteOnRemnants: String {
+        let number = MergeSource.remnantIncarnation
+        return contains { $0.incarnation == number } ? " Incarnation \(number) stands for a node's remnants." : ""
     }
 }

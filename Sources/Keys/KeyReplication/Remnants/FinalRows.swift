@@ -3,12 +3,15 @@ package import KeyModel
 package import Raft
 package import Storage
 
-/// A replica's rows, and the entries of its log that it has not applied.
+/// A replica's rows and its log.
 package struct ReplicaState: Sendable {
     /// Nil if nothing is applied.
     fileprivate let snapshot: (any SnapshotSource)?
     fileprivate let applied: LogPosition
-    fileprivate let tail: [LogEntry]
+    fileprivate let entries: [LogEntry]
+
+    /// The entries that it has not applied.
+    fileprivate var tail: ArraySlice<LogEntry> { entries.drop { $0.index <= applied.index } }
 
     /// Call it on the thread that applies the log, so that the rows and the log belong together. It reads no row.
     package init(of group: GroupID, in store: any NodeStore) throws {
@@ -17,13 +20,13 @@ package struct ReplicaState: Sendable {
         }
         let log = try store.log(of: group)
         let end = LogIndex(log.lastIndex.rawValue + 1)
-        var tail: [LogEntry] = []
-        while case let last = tail.last?.index ?? stored.applied.index, last < log.lastIndex {
-            let entries = try log.entries(from: LogIndex(last.rawValue + 1), to: end, maxBytes: 1 << 20)
-            guard !entries.isEmpty else { throw LogReadError.unavailable }
-            tail += entries
+        var entries: [LogEntry] = []
+        while case let next = entries.last.map({ LogIndex($0.index.rawValue + 1) }) ?? log.firstIndex, next < end {
+            let page = try log.entries(from: next, to: end, maxBytes: 1 << 20)
+            guard !page.isEmpty else { throw LogReadError.unavailable }
+            entries += page
         }
-        self.tail = tail
+        self.entries = entries
         applied = stored.applied
         snapshot = stored.applied == .zero ? nil : try store.snapshot(of: group)
     }
@@ -37,6 +40,10 @@ package struct FinalRows: Sendable {
     package let runs: BackupRuns
     /// Nil if the rows are no source by their marks: see `KeyView.endAsSource`.
     package let trailAsSource: Trail?
+    /// The writes of the log that a merge must repeat.
+    package let writes: [LostWrite]
+    /// The last write that the log no longer has. Nil if it has all.
+    package let logStart: TrailPlace?
 
     /// Applies the log's tail to a copy of the rows, which takes seconds for a large group. `replica` must be new.
     /// Throws if a row or an entry cannot be read.
@@ -58,8 +65,27 @@ package struct FinalRows: Sendable {
         if let damage = replica.view.damage { throw CodecError(damage) }
         image = replica.view.image()
         trailAsSource = replica.view.endAsSource == nil ? nil : image.history.trail
+        writes = try LoggedWrites.find(in: state.entries, finalRows: transaction)
+        logStart = image.history.trail.lastWrite(before: state.entries)
         let earlier = try state.snapshot.flatMap { [image] in image.hasStoredBodies ? try SnapshotBodySource($0) : nil }
         runs = BackupRuns(of: image, issued: image, bodies: FinalBodies(changes, over: earlier))
+    }
+}
+
+extension Trail {
+    /// The marks that a restore has brought are of another log, so an index counts only together with its term.
+    fileprivate func lastWrite(before entries: [LogEntry]) -> TrailPlace? {
+        let first = entries.first?.index.rawValue ?? .max
+        let isLogged = { (index: UInt64, term: UInt64) in
+            index >= first && index - first < entries.count && entries[Int(index - first)].term.rawValue == term
+        }
+        guard let place = marks.lastIndex(where: { !isLogged($0.first, $0.term) }) else {
+            guard dropped > 0, let oldest = marks.first else { return nil }
+            return TrailPlace(mark: oldest.id, number: dropped &+ 1, index: oldest.first)
+        }
+        let mark = marks[place]
+        let index = isLogged(mark.last, mark.term) && mark.first < first ? first - 1 : mark.last
+        return TrailPlace(mark: mark.id, number: dropped &+ UInt64(place + 1), index: index)
     }
 }
 

@@ -87,8 +87,25 @@ struct LocalCommand: ParsableCommand {
         @Argument(help: ArgumentHelp("The names of the nodes.", valueName: "node"))
         var names: [String]
 
+        @Option(
+            help: ArgumentHelp(
+                "The data directory of a disk that has turned up, of which the node makes remnants. Repeat the option "
+                    + "for further disks.", valueName: "old-data"))
+        var salvage: [String] = []
+
+        func validate() throws {
+            guard salvage.isEmpty || names.count == 1 else { throw ValidationError("--salvage: name exactly one node") }
+        }
+
         func run() throws {
-            let federation = try local.federation()
+            var federation = try local.federation()
+            federation.salvage = salvage
+            for node in try federation.nodes(named: names)
+            where !salvage.isEmpty && federation.process(of: node).pid() != nil {
+                throw CommandFailure(
+                    "node \(node.name) is running, and salvages only at its start: run `claviger local kill "
+                        + "\(node.name)` first")
+            }
             try daemon.start(names, of: federation)
             try local.show(federation, names)
         }

@@ -118,7 +118,14 @@ enum TurnoverCommands {
 
         @Option(
             help: ArgumentHelp(
-                "The incarnation that identifies the node's disk, as `placement epochs` shows it.", valueName: "n"))
+                "The incarnation that identifies the node's disk, as `placement epochs` shows it, or `remnants` for the "
+                    + "node's remnants. (default: 1)", valueName: "n"),
+            transform: { text in
+                guard let number = WipeRow.incarnation(text) else {
+                    throw ValidationError("give a number or `remnants`")
+                }
+                return number
+            })
         var incarnation: UInt32 = 1
 
         func run() async throws {
@@ -137,8 +144,10 @@ enum TurnoverCommands {
             guard let epochs = try? await client.epochs(of: placement.name) else { return nil }
             let listed = Set(epochs.formerHolders.filter { $0.node == node }.map(\.incarnation))
             guard !listed.isEmpty, !listed.contains(incarnation) else { return nil }
-            let options = listed.sorted().map { "--incarnation \($0)" }.joined(separator: " or ")
-            return "\(node) is listed, but not with incarnation \(incarnation): specify \(options)"
+            let options = listed.sorted().map { "--incarnation \(WipeRow.text(ofIncarnation: $0))" }.joined(
+                separator: " or ")
+            return "\(node) is listed, but not with incarnation \(WipeRow.text(ofIncarnation: incarnation)): "
+                + "specify \(options)"
         }
     }
 }

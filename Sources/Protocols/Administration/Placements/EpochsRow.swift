@@ -1,4 +1,5 @@
 package import ClientAPI
+import KeyModel
 
 /// A disk that had epoch keys, and whether they are wiped.
 package struct WipeRow: Encodable, Sendable {
@@ -16,6 +17,16 @@ package struct WipeRow: Encodable, Sendable {
         attestedBy = wipe.attestedBy.unlessEmpty
     }
 
+    /// A node's remnants count as one disk, under a number that no incarnation has.
+    package static func text(ofIncarnation number: UInt32) -> String {
+        number == MergeSource.remnantIncarnation ? "remnants" : "\(number)"
+    }
+
+    /// Nil unless `text` can have made it.
+    package static func incarnation(_ text: String) -> UInt32? {
+        text == "remnants" ? UInt32(MergeSource.remnantIncarnation) : UInt32(text)
+    }
+
     /// Says in words whether a wipe is confirmed, or only attested by somebody.
     package static func state(_ confirmed: String?, attestedBy: String?) -> String {
         confirmed.map { "\(attestedBy.map { "attested by \($0)" } ?? "confirmed") \($0)" } ?? "not confirmed"
@@ -23,7 +34,7 @@ package struct WipeRow: Encodable, Sendable {
 
     package static func table(_ title: String, _ rows: [WipeRow]) -> String {
         let cells = rows.map {
-            [$0.node, "\($0.incarnation)", $0.region, state($0.confirmed, attestedBy: $0.attestedBy)]
+            [$0.node, text(ofIncarnation: $0.incarnation), $0.region, state($0.confirmed, attestedBy: $0.attestedBy)]
         }
         return Output.table([title, "incarnation", "region", "wipe"], cells)
     }

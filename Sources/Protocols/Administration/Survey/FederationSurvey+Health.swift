@@ -91,6 +91,7 @@ extension FederationSurvey {
         replica.generation = group.hasGeneration ? group.generation : nil
         replica.stopped = group.stopped.unlessEmpty
         replica.isFenced = group.isFenced
+        replica.hasDiverged = group.hasDiverged_p
         replica.age = group.freshnessMilliseconds == .max ? nil : group.freshnessMilliseconds
         replica.maximumAge = placement.flatMap {
             $0.maximumStalenessMilliseconds > 0 ? $0.maximumStalenessMilliseconds : nil

@@ -26,18 +26,36 @@ extension PlacementController {
     }
 
     /// An adoption displaces a group that never worked, and leaves its empty replicas behind.
-    func removeIfEmpty(_ forgotten: PlacementRuntime, for group: DirectoryGroup) async throws(KMSError)
-        -> NextPass
-    {
+    func remove(_ forgotten: PlacementRuntime, for group: DirectoryGroup) async throws(KMSError) -> NextPass {
         guard await LogReport.own(forgotten.group, at: core)?.last == .zero,
             core.materials.epochs.list(of: forgotten.name.rawValue).isEmpty
-        else { throw Self.refusalToRemove(forgotten, for: group) }
-        try await core.cluster.quorumRead(of: GroupID.directory)
-        guard core.directory.state.group(forgotten.group.rawValue)?.placement != forgotten.name else { return .soon }
-        try await removeReplica(
-            of: DirectoryGroup(id: forgotten.group.rawValue, placement: forgotten.name, replicas: []))
+        else { return try await makeRemnant(of: forgotten, for: group) }
+        guard try await isStillForgotten(forgotten) else { return .soon }
+        try await removeReplica(of: forgotten.outline)
         return .soon
     }
+
+    /// Once the placement that was created again has a leader, the directory can no longer adopt the forgotten one.
+    /// Its keys then come back by a merge or a restore.
+    func makeRemnant(of forgotten: PlacementRuntime, for group: DirectoryGroup) async throws(KMSError) -> NextPass {
+        guard forgotten.name == group.placement, featureLevel >= FeatureLevel.markedHistories,
+            let needed = await askLeader(of: group)?.needed
+        else { throw Self.refusalToRemove(forgotten, for: group) }
+        guard try await isStillForgotten(forgotten) else { return .soon }
+        guard forgotten.status.isFenced else {
+            core.cluster.setAside(forgotten.group)
+            return .soon
+        }
+        try await removeKept(forgotten.status, of: forgotten.outline, sparing: needed)
+        return .soon
+    }
+
+    private func isStillForgotten(_ replica: PlacementRuntime) async throws(KMSError) -> Bool {
+        try await core.cluster.quorumRead(of: GroupID.directory)
+        return core.directory.state.group(replica.group.rawValue)?.placement != replica.name
+    }
+
+    private var featureLevel: UInt32 { core.directory.state.cluster?.featureLevel ?? FeatureLevel.first }
 
     /// It is an internal error so that it is logged, because only an operator can resolve it.
     static func refusalToRemove(_ kept: PlacementRuntime, for group: DirectoryGroup) -> KMSError {
@@ -52,32 +70,48 @@ extension PlacementController {
     func removeIfSuperseded(_ kept: PlacementRuntime, of group: DirectoryGroup) async throws(KMSError)
         -> NextPass
     {
-        guard group.maySupersedeReplica(of: core.cluster.replica.node) else {
+        guard group.maySupersedeReplica(of: core.cluster.replica.node, at: featureLevel) else {
             throw Self.refusalToRemove(kept, for: group)
         }
         return try await removeOnceLed(group)
     }
 
     func removeOnceLed(_ group: DirectoryGroup) async throws(KMSError) -> NextPass {
+        guard let (replica, needed) = await askLeader(of: group),
+            let live = await LogReport.ask(replica, about: GroupID(group.id), from: core),
+            let status = core.cluster.publishedStatus(of: GroupID(group.id)), status.isFenced
+        else { return .after(.seconds(1)) }
+        try await requireNoLaterHistory(of: group, than: live)
+        try await removeKept(status, of: group, sparing: needed)
+        return .soon
+    }
+
+    /// Another node that leads the group, and the epoch keys that it needs.
+    private func askLeader(of group: DirectoryGroup) async -> (leader: ReplicaID, needed: [[UInt8]])? {
         for replica in group.possibleLeaders(beside: core.cluster.replica) {
-            guard let needed = await NeededEpochKeys.ask(replica, about: group, from: core),
-                let live = await LogReport.ask(replica, about: GroupID(group.id), from: core),
-                let status = core.cluster.publishedStatus(of: GroupID(group.id)), status.isFenced
-            else { continue }
-            try await requireNoLaterHistory(of: group, than: live)
-            try await record(
-                .federation(.fencedReplicaRemoved(lastIndex: status.lastIndex.rawValue)), in: group.placement)
-            try await removeReplica(of: group, sparing: needed)
-            return .soon
+            if let needed = await NeededEpochKeys.ask(replica, about: group, from: core) { return (replica, needed) }
         }
-        return .after(.seconds(1))
+        return nil
+    }
+
+    private func removeKept(_ status: PublishedGroupStatus, of group: DirectoryGroup, sparing needed: [[UInt8]])
+        async throws(KMSError)
+    {
+        try await record(.federation(.fencedReplicaRemoved(lastIndex: status.lastIndex.rawValue)), in: group.placement)
+        try await removeReplica(of: group, sparing: needed)
     }
 
     private func requireNoLaterHistory(of group: DirectoryGroup, than live: LogReport) async throws(KMSError) {
-        guard let kept = await LogReport.own(GroupID(group.id), at: core), !live.supersedes(kept.last) else { return }
+        guard let kept = await LogReport.own(GroupID(group.id), at: core), !live.supersedes(kept.last, at: featureLevel)
+        else { return }
         throw KMSError(
             .internalError,
             "this node keeps a later history of \(group.placement) than the one in service: keep its disk, and "
                 + "start a recovery of the placement, which says how to choose between them")
     }
+}
+
+extension PlacementRuntime {
+    /// Stands for the directory's row of a group that it has forgotten.
+    fileprivate var outline: DirectoryGroup { DirectoryGroup(id: group.rawValue, placement: name, replicas: []) }
 }

@@ -14,6 +14,7 @@ import Synchronization
 package final class PlacementController: Sendable {
     let core: NodeCore
     private let remnants: RemnantKeeper
+    private let divergence: DivergenceWatch
     private let didWipe: @Sendable (PlacementName) -> Void
     /// By group: the departure whose wipe has its audit record, so that a confirmation which fails adds no second one.
     private let recorded = Mutex<[UInt64: Departure]>([:])
@@ -30,6 +31,7 @@ package final class PlacementController: Sendable {
     ) {
         self.remnants = remnants
         self.didWipe = didWipe
+        divergence = DivergenceWatch(core: core)
         GroupReport.serve(at: core)
         NeededEpochKeys.serve(at: core)
         self.core = core
@@ -43,6 +45,7 @@ package final class PlacementController: Sendable {
 
     /// Works until cancelled.
     package func run() async {
+        async let comparing: Void = divergence.run()
         async let leading: Void = core.controlEach(pause: Self.pause, followsDirectory: true) { [self] runtime, _ in
             var known: SettledMembers?
             return { [self] in
@@ -53,6 +56,7 @@ package final class PlacementController: Sendable {
             await attemptPass(observe: observe, reconcile)
         }
         await leading
+        await comparing
     }
 
     /// Creates and wipes replicas as the directory says. One that fails holds no other one up.
@@ -78,10 +82,9 @@ package final class PlacementController: Sendable {
         guard let group = state.group(id), let placement = state.placement(group.placement) else { return .settled }
         if mustWipe(group) != nil {
             preferences.withLock { $0[id] = nil }
-            try await wipeReplica(of: id)
-            return .soon
+            return try await wipeReplica(of: id)
         }
-        if let forgotten = forgottenReplica(beside: group) { return try await removeIfEmpty(forgotten, for: group) }
+        if let forgotten = forgottenReplica(beside: group) { return try await remove(forgotten, for: group) }
         if let kept = core.placements[group.placement], kept.status.isFenced {
             preferences.withLock { $0[id] = nil }
             return try await removeIfSuperseded(kept, of: group)
@@ -197,29 +200,36 @@ package final class PlacementController: Sendable {
     }
 
     /// Removes rows, log and epoch keys, and says so when they have left the files. Each part may be repeated.
-    private func wipeReplica(of id: UInt64) async throws(KMSError) {
+    private func wipeReplica(of id: UInt64) async throws(KMSError) -> NextPass {
         try await core.cluster.quorumRead(of: GroupID.directory)
-        guard let group = core.directory.state.group(id), let departure = mustWipe(group) else { return }
+        guard let group = core.directory.state.group(id), let departure = mustWipe(group) else { return .soon }
         let confirmation = DirectoryCommand.Body.confirmWipe(
             group: id, node: departure.node, version: departure.version)
         if let forgotten = forgottenReplica(beside: group) {
             // A restore may have brought the forgotten keys into this group, so its receipts must wait for this disk.
             // A group that is being removed has no keys.
-            guard group.replicas.isEmpty else { throw Self.refusalToRemove(forgotten, for: group) }
+            guard group.replicas.isEmpty else { return try await makeRemnant(of: forgotten, for: group) }
             try await core.proposer.proposeToDirectory(confirmation, in: core.ownContext)
-            return
+            return .soon
         }
-        if let runtime = core.placements[group.placement] { try await checkDispensable(runtime, of: group) }
-        try await removeReplica(of: group)
+        var isExcluded = false
+        if let runtime = core.placements[group.placement] {
+            try await checkDispensable(runtime, of: group)
+            if !runtime.status.isFenced, !runtime.status.hasDiverged, !group.replicas.isEmpty {
+                isExcluded = try await divergence.isExcluded(runtime, from: group)
+            }
+        }
+        try await removeReplica(of: group, isExcluded: isExcluded)
         let isGone = await core.cluster.inspect(GroupID(id)) { $0.isSwept && (try? $0.log(of: GroupID(id))) == nil }
         // Receipts wait for this confirmation, and a remnant still opens keys. A group that is being removed has none.
-        guard isGone, group.replicas.isEmpty || !remnants.hasRemnant(of: group.placement) else { return }
+        guard isGone, group.replicas.isEmpty || !remnants.hasRemnant(of: group.placement) else { return .soon }
         if recorded.withLock({ $0[id] != departure }) {
             try await record(.federation(.replicaWiped), in: group.placement)
             recorded.withLock { $0[id] = departure }
         }
         try await core.proposer.proposeToDirectory(confirmation, in: core.ownContext)
         didWipe(group.placement)
+        return .soon
     }
 
     func record(_ effect: AuditEffect, in placement: PlacementName) async throws(KMSError) {
@@ -231,12 +241,19 @@ package final class PlacementController: Sendable {
     }
 
     /// The only place where a node ends its replica of a placement. `spared` has the check values of the epoch keys
-    /// that stay.
-    func removeReplica(of group: DirectoryGroup, sparing spared: [[UInt8]] = []) async throws(KMSError) {
-        // A fenced replica is of a history that has lost, and may have the only copy of a key.
-        if let status = core.cluster.publishedStatus(of: GroupID(group.id)), status.isFenced {
+    /// that stay. `isExcluded` says that the placement never had the replica's last write.
+    func removeReplica(of group: DirectoryGroup, sparing spared: [[UInt8]] = [], isExcluded: Bool = false)
+        async throws(KMSError)
+    {
+        // Such a replica is of a history that has lost, and may have the only copy of a key.
+        if let status = core.cluster.publishedStatus(of: GroupID(group.id)),
+            status.isFenced || status.hasDiverged || isExcluded
+        {
+            let wasStopped = status.isStopped
             try await remnants.keep(status.group, of: group.placement)
-            guard status.isFenced else { throw KMSError(.stale, "a recovery has continued the replica meanwhile") }
+            guard status.isStopped || !wasStopped else {
+                throw KMSError(.stale, "a recovery has continued the replica meanwhile")
+            }
         }
         if let runtime = core.placements[group.placement] {
             core.placements.remove(runtime.name)

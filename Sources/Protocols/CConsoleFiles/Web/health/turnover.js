@@ -1,6 +1,6 @@
 import { commandBlock } from "../lib/change.js";
 import { h } from "../lib/dom.js";
-import { count, listed, timestamp } from "../lib/format.js";
+import { count, listed, REMNANTS, timestamp } from "../lib/format.js";
 import { principal } from "../lib/rights.js";
 import { url } from "../lib/router.js";
 import { table } from "../lib/table.js";
@@ -86,7 +86,7 @@ function details(status, placement) {
   /** @type {import("../lib/table.js").Column<Wipe>[]} */
   const holders = [
     { title: "Node", cell: (row) => row.node },
-    { title: "Incarnation", cell: (row) => row.incarnation },
+    { title: "Incarnation", cell: (row) => (row.incarnation === REMNANTS ? "remnants" : row.incarnation) },
     { title: "Region", cell: (row) => row.region },
     { title: "Wipe", cell: wipe },
   ];

@@ -2,7 +2,7 @@
 
 import { call } from "../lib/api.js";
 import { fill, h } from "../lib/dom.js";
-import { sentence, timestamp } from "../lib/format.js";
+import { REMNANTS, sentence, timestamp } from "../lib/format.js";
 import { select } from "../lib/forms.js";
 import { table } from "../lib/table.js";
 import { button, card, emptyState, errorState, facts, load, mark, notice, saveFile } from "../lib/ui.js";
@@ -84,7 +84,11 @@ function describe(receipt) {
     ],
   ]);
   const wipes = [
-    ...receipt.holders.map((wipe) => ({ ...wipe, who: wipe.node, what: `disk ${wipe.incarnation} in ${wipe.region}` })),
+    ...receipt.holders.map((wipe) => ({
+      ...wipe,
+      who: wipe.node,
+      what: `${wipe.incarnation === REMNANTS ? "remnants" : `disk ${wipe.incarnation}`} in ${wipe.region}`,
+    })),
     ...receipt.custodians.map((wipe) => ({ ...wipe, who: wipe.custodian, what: "a custodian's shares" })),
   ];
   const wipeTable = table(

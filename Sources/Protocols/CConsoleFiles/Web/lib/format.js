@@ -90,3 +90,6 @@ export function commandLine(words, options) {
   const end = words.includes("--") ? words.indexOf("--") : words.length;
   return ["claviger", ...words.slice(0, end), ...options, ...words.slice(end)].map(shellWord).join(" ");
 }
+
+/** The incarnation under which a node's remnants count as one disk. */
+export const REMNANTS = 65534;

@@ -1,0 +1,182 @@
+import Backup
+import Files
+import FoundationEssentials
+import Glibc
+import KeyCrypto
+import Logging
+import Raft
+import RemnantOperations
+import Sealing
+import Storage
+import Telemetry
+import Topology
+
+/// Makes remnants from the data directory of a disk that has turned up. Opening a store or a sealed file writes to it,
+/// so all work is done on a copy in this node's own data directory.
+struct DiskSalvage {
+    private static let folders = ["store", "secrets", RemnantStore.folderName]
+    /// How long the seals get to answer.
+    private static let sealTimeout = Duration.seconds(60)
+
+    private let source: String
+    private let settings: NodeSettings
+    private let copy: String
+
+    private init(_ source: String, _ settings: NodeSettings) {
+        self.source = source
+        self.settings = settings
+        copy = "\(settings.data)/salvage"
+    }
+
+    /// Salvages the disks that the command line names. Throws unless all that they have is in remnants now.
+    static func run(for node: Node) async throws {
+        // A crash may have left a copy.
+        try DiskSalvage("", node.settings).removeCopy()
+        for source in node.settings.salvage {
+            do {
+                try await DiskSalvage(source, node.settings).run(into: node.controllers.remnants, logger: node.logger)
+            } catch {
+                throw NodeFailure("--salvage \(source): \(error)")
+            }
+        }
+    }
+
+    private func run(into keeper: RemnantKeeper, logger: Logger) async throws {
+        let parts: [SalvagedPart]
+        do {
+            try makeCopy()
+            let keyring = try await openSeals()
+            defer { keyring.close() }
+            parts = try salvage(into: keeper, under: keyring)
+        } catch {
+            try removeCopy()
+            throw error
+        }
+        try removeCopy()
+        var problems: [String] = []
+        for part in parts {
+            switch part.result {
+            case .success(let (name, isNew)):
+                if isNew { try await keeper.recordSalvage(of: name) }
+                let text = isNew ? "remnant salvaged" : "remnant was salvaged before"
+                logger.notice("\(text)", metadata: [LogKey.placement: "\(name.placement)", "remnant": "\(name.id)"])
+            case .failure(let error): problems.append("\(part.subject) was not salvaged (\(error))")
+            }
+        }
+        if parts.isEmpty { logger.warning("the disk to salvage has no rows of any placement") }
+        guard !problems.isEmpty else { return }
+        throw NodeFailure(
+            problems.joined(separator: "; ") + ". The rest is salvaged: keep that disk, and start without the option")
+    }
+
+    // MARK: The copy
+
+    private func makeCopy() throws {
+        guard TextFile.exists("\(source)/store"), TextFile.exists("\(source)/secrets/\(NodeKeys.fileName)") else {
+            throw NodeFailure(
+                "this is not the data directory of a node: name the folder that has 'store' and 'secrets'")
+        }
+        guard Self.identity(of: "\(source)/store") != Self.identity(of: settings.storePath) else {
+            throw NodeFailure("this is the node's own data directory: name that of the disk which has turned up")
+        }
+        // A node has this lock for as long as it runs, and cannot start while the files are copied.
+        let store = Glibc.open("\(source)/store", O_RDONLY | O_DIRECTORY | O_CLOEXEC)
+        guard store >= 0 else { throw NodeFailure("its store cannot be read: \(String(cString: strerror(errno)))") }
+        defer { close(store) }
+        guard flock(store, LOCK_SH | LOCK_NB) == 0 || errno != EWOULDBLOCK else {
+            throw NodeFailure("a node is running on this directory: stop it first")
+        }
+        defer { _ = flock(store, LOCK_UN) }
+        do {
+            try PrivateFile.makeDirectory(copy)
+            for folder in Self.folders where TextFile.exists("\(source)/\(folder)") {
+                try Self.copyTree(from: "\(source)/\(folder)", to: "\(copy)/\(folder)")
+            }
+        } catch {
+            throw NodeFailure(
+                "it cannot be copied to \(copy) (\(error)): check that this user can read it, and the free space here")
+        }
+    }
+
+    /// Follows links, because a copied link would let the store write to the disk behind it.
+    private static func copyTree(from original: String, to target: String, depth: Int = 0) throws {
+        guard let resolved = realpath(original, nil), depth < 8 else { throw NodeFailure("\(original) leads nowhere") }
+        defer { free(resolved) }
+        let path = String(cString: resolved)
+        var status = stat()
+        guard stat(path, &status) == 0 else { throw NodeFailure("\(original) cannot be read") }
+        switch status.st_mode & S_IFMT {
+        case S_IFDIR:
+            try PrivateFile.makeDirectory(target)
+            for name in try FileManager.default.contentsOfDirectory(atPath: path) where name != "lost+found" {
+                try copyTree(from: "\(path)/\(name)", to: "\(target)/\(name)", depth: depth + 1)
+            }
+        case S_IFREG:
+            try FileManager.default.copyItem(atPath: path, toPath: target)
+            chmod(target, 0o600)
+        default: break
+        }
+    }
+
+    /// Overwrites the sealed keys first, as a wipe does.
+    private func removeCopy() throws {
+        guard TextFile.exists(copy) else { return }
+        for file in try FileManager.default.subpathsOfDirectory(atPath: copy)
+        where file.hasPrefix("secrets/") || EpochStore.fileNames.contains(where: file.hasSuffix) {
+            var status = stat()
+            guard lstat("\(copy)/\(file)", &status) == 0, status.st_mode & S_IFMT == S_IFREG else { continue }
+            try SecretFile.erase("\(copy)/\(file)")
+        }
+        try FileManager.default.removeItem(atPath: copy)
+    }
+
+    private static func identity(of path: String) -> [UInt] {
+        var status = stat()
+        return stat(path, &status) == 0 ? [status.st_dev, status.st_ino] : []
+    }
+
+    // MARK: Opening
+
+    /// Opens the disk's own root key with the seals of this node's command line.
+    private func openSeals() async throws -> Keyring {
+        let own = settings.seals
+        var seals = SealSettings(
+            data: copy, passphrasePath: own.passphrasePath, sealsPath: own.sealsPath, isProduction: own.isProduction)
+        seals.owner = own.owner
+        let keyring = try Keyring(seals)
+        try keyring.beginOpening()
+        let end = ContinuousClock.now + Self.sealTimeout
+        while !keyring.isOpen, keyring.isProving, .now < end { try await Task.sleep(for: .milliseconds(10)) }
+        if keyring.isOpen, (try? NodeKeys(directory: seals.directory, seal: keyring)) != nil { return keyring }
+        let problems = keyring.status.compactMap { seal in seal.proof.problem.map { "seal \(seal.name): \($0)" } }
+        keyring.close()
+        throw NodeFailure(
+            "no seal of this node opens its secrets\(problems.isEmpty ? "" : " (\(problems.joined(separator: "; ")))"): "
+                + "give this node the passphrase, the HSM or the key service that sealed that disk")
+    }
+
+    private func salvage(into keeper: RemnantKeeper, under keyring: Keyring) throws -> [SalvagedPart] {
+        var options = RocksDBStoreOptions()
+        // A store that has lost its last writes still has the earlier ones. Damage must show now, as an error.
+        options.inspects = true
+        options.rowBytesAtOpen = .max
+        if let tables = settings.descriptors.tables { options.settings = "max_open_files=\(tables)" }
+        let store = try RocksDBStore(path: "\(copy)/store", options: options)
+        defer { store.close() }
+        let cluster = settings.topology.clusterID
+        guard store.identity?.cluster ?? cluster == cluster else {
+            throw NodeFailure("this disk belongs to another federation: salvage it at a node with its clusterId")
+        }
+        let epochs = try store.identity.map { identity in
+            let epochs = try EpochStore(
+                directory: keyring.settings.directory, cluster: cluster, replica: identity.replica.rawValue,
+                seal: keyring)
+            // A start without the store has set its keys aside.
+            let present = epochs.list().map(\.id)
+            try epochs.reclaim { !present.contains($0.id) }
+            return epochs
+        }
+        let remnants = try RemnantStore(data: copy, cluster: cluster, seal: keyring)
+        return try keeper.salvage(replicasIn: store, under: epochs, remnantsIn: remnants)
+    }
+}
