@@ -80,6 +80,8 @@ package struct DisasterPlan: Hashable, Sendable {
             case .foreign where !node.displacedBy.isEmpty: add(.stopFormerDisks(node.displacedBy, displaced: node.name))
             case .foreign: add(.salvage(node: node.name))
             case .fenced where node.highestLevel < FeatureLevel.markedHistories: add(.upgradeNode(node.name))
+            // The directory cannot offer a node its own disk yet, and cannot be upgraded while the node is fenced.
+            case .fenced where facts.featureLevel < FeatureLevel.safeRestores: add(.salvage(node: node.name))
             case .fenced: add(.rejoinWithStores(node: node.name), isReady: isReady, facts)
             case .member, .joining:
                 let groups = [facts.directory] + facts.placements.map(\.group)

@@ -23,6 +23,15 @@ struct PlanNeedTests {
         #expect(facts.plan.needs == [.salvage(node: "c")])
     }
 
+    @Test func `a fenced disk is salvaged where the level lets no node rejoin with its stores`() {
+        let facts = DisasterFacts.with {
+            $0.lose("c", as: .fenced)
+            $0.featureLevel = FeatureLevel.safeRestores - 1
+        }
+        #expect(facts.plan.needs == [.salvage(node: "c")])
+        #expect(facts.plan.entries.isEmpty)
+    }
+
     @Test func `a program that keeps no remnants neither rejoins nor is fenced`() {
         let facts = DisasterFacts.with {
             $0.lose("d", as: .fenced)
