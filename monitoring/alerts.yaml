@@ -98,7 +98,7 @@ groups:
         annotations:
           summary: "Group {{ $labels.group }} has stopped on {{ $labels.instance }}"
           reason: A replica stops on damage, on a fence, or on a feature level that it does not know.
-          action: Keep its disk, and run claviger recover, which readmits the node with the keys that only it has.
+          action: Keep its disk, and run claviger doctor. After a fence, claviger recover takes the node back.
 
       - alert: ClavigerFrequentElections
         expr: max by (job, group) (delta(claviger_group_term[15m])) > 10

@@ -52,10 +52,14 @@ def test_the_doctor_follows_backups_and_exports_and_a_node_that_is_turned_away(f
     federation.claviger("local", "start", "eu-north", "--timeout", "1", check=False)
     wait_for("the metric fails", lambda: metric(federation, "eu-north", "membership") == FAILURE)
     wait_for(
-        "the doctor advises a rejoin",
-        lambda: "node rejoin eu-north" in await_finding(federation, "failure", "membership", "eu-north")["advice"],
+        "the doctor asks for the former disk",
+        lambda: "former disk of eu-north" in await_finding(federation, "failure", "membership", "eu-north")["advice"],
     )
     assert probe(federation, "eu-north", "/healthz/eu")[0] == 503
     status = federation.json("federation", "status")
     assert next(node["health"] for node in status["nodes"] if node["node"] == "eu-north") == "degraded"
-    assert any(finding["check"] == "membership" for finding in status["findings"])
+    assert {"membership", "recovery"} <= {finding["check"] for finding in status["findings"]}
+
+    federation.claviger("recover", "--yes")
+
+    wait_for("the node serves", lambda: probe(federation, "eu-north", "/healthz/eu")[0] == 200)

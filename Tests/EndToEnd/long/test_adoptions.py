@@ -77,7 +77,8 @@ def adopt_and_recover(six, sealed):
 def test_a_forgotten_placement_serves_again(six):
     sealed = forget(six, US)
     rejoin_with_stores(six, *LEARNERS, asking=NORTH)
-    wait_for("the doctor names the command", lambda: "placement adopt us" in six.claviger("doctor", check=False).text)
+    step = "the plan is to tell the directory of us"
+    wait_for("the doctor has the step", lambda: step in six.claviger("doctor", check=False).text)
     await_refusal(six, "placement adopt", "placement", "recover", "us", "--yes")
     assert "the voters are us-4, us-5, us-6" in insist(six, "placement", "adopt", "us", "--dry-run").stderr
     issue(six, APP, "app")
@@ -88,6 +89,16 @@ def test_a_forgotten_placement_serves_again(six):
 
     apply(six, US)
     insist(six, "placement", "verify")
+
+
+def test_one_command_adopts_and_recovers_a_forgotten_placement(six):
+    sealed = forget(six, US)
+    launch(six, *LEARNERS)
+    wait_for("the doctor has a plan", lambda: "the plan is to" in six.claviger("doctor", check=False).text)
+
+    insist(six, "recover", "--yes")
+
+    expect_served(six, sealed)
 
 
 def test_a_forgotten_placement_displaces_a_new_one_that_never_worked(six):

@@ -21,7 +21,8 @@ def test_the_last_of_three_nodes_stays_ready_and_tells_that_it_refuses(start_fed
 
     text = wait_for("the command reports the refusal", refusal)
     assert text.index("maximum staleness") < text.index("nothing listens there")
-    assert "placement recover --directory" in await_finding(federation, "failure", "quorum", "eu")["advice"]
+    advice = await_finding(federation, "failure", "quorum", "eu")["advice"]
+    assert advice.startswith("bring back eu-central, eu-north") and advice.endswith("run 'claviger recover'")
     assert "maximum staleness" in await_finding(federation, "failure", "serving", "eu")["text"]
     assert "--abandon" not in await_finding(federation, "failure", "node", "eu-north")["advice"]
 
@@ -39,7 +40,12 @@ def test_a_fenced_node_fails_and_keeps_its_disk_while_its_placement_has_no_major
     assert "--keep-stores" in reasons
     assert "remove" not in reasons.split()
     advice = await_finding(federation, "failure", "membership", "eu-north")["advice"]
-    assert "'claviger node rejoin eu-north --keep-stores', then 'claviger placement recover eu'" in advice
+    assert advice == "keep the disk of eu-north, and run 'claviger recover'"
+
+    result = federation.claviger("recover", "--yes", check=False)
+
+    assert result.code == 3 and "start eu-central" in result.text, result.stderr
+    wait_for("the node serves", lambda: probe(federation, "eu-north", "/healthz/eu")[0] == 200)
 
 
 def test_a_node_whose_only_seal_fails_does_not_pass_the_doctor(federation):

@@ -172,7 +172,8 @@ def test_a_wiped_epoch_key_that_returns_with_an_old_copy_of_a_disk_is_a_violatio
     insist(federation, "placement", "verify")
 
 
-def test_a_learner_whose_directory_halts_comes_back_as_the_doctor_advises(four):
+@pytest.mark.parametrize("by_hand", [False, True])
+def test_a_learner_whose_directory_halts_comes_back(four, by_hand):
     four.kill(NORTH)
     for number in range(30):
         insist(four, "ca", "revoke", "--uri", f"spiffe://claviger.local/operator/gone{number}", *at(four, SPARE))
@@ -180,12 +181,16 @@ def test_a_learner_whose_directory_halts_comes_back_as_the_doctor_advises(four):
     launch(four, NORTH)
     insist(four, "placement", "recover", "--directory", "--yes")
     launch(four, SPARE)
-    advice = f"'claviger node rejoin {SPARE} --keep-stores', and start it"
+    advice = f"keep the disk of {SPARE}, and run 'claviger recover'"
     wait_for("the halt is found", lambda: advice in " ".join(four.claviger("doctor", check=False).text.split()))
 
-    four.kill(SPARE)
-    insist(four, "node", "rejoin", SPARE)
-    insist(four, "node", "rejoin", SPARE, "--keep-stores")
-    launch(four, SPARE)
+    if by_hand:
+        four.kill(SPARE)
+        insist(four, "node", "rejoin", SPARE)
+        insist(four, "node", "rejoin", SPARE, "--keep-stores")
+        launch(four, SPARE)
+    else:
+        # The command goes on waiting for the two nodes that are down.
+        assert four.claviger("recover", "--yes", check=False).code == 3
 
     insist(four, "ca", "revoke", "--uri", "spiffe://claviger.local/operator/gone0", *at(four, SPARE))

@@ -109,8 +109,7 @@ def recover_from_north_after_a_move(six):
     wait_for("the others have wiped", lambda: all("epoch keys wiped" in log_of(six, node) for node in (WEST, CENTRAL)))
     lose(six, *LEARNERS)
     advice = six.claviger("doctor", check=False).text
-    assert f"start {NORTH}, which held it earlier" in advice
-    assert "Keep its disk" in next(line for line in advice.splitlines() if f"failure ({NORTH}" in line)
+    assert f"start {NORTH} with its disk: it held us earlier" in advice
     launch(six, NORTH)
     insist(six, "placement", "recover", "us", "--yes")
 

@@ -1,0 +1,107 @@
+"""Plays docs/guides/recovery.md as it is written. What the page says in prose, the tests do themselves."""
+
+import re
+
+import pytest
+from disasters import CENTRAL, KEY, NORTH, WEST, at, await_fence, await_refusal, create_key, insist, launch, lose
+from health_probes import await_finding
+from recovery_pages import LATE, commands, export_audit, is_refused, keep_beforehand, play, section, set_up
+
+from local_federation import wait_for
+
+RECOVER = commands("recovery", "Disaster recovery")
+WAITS = 3
+
+
+@pytest.fixture
+def ciphertext(federation):
+    sealed = set_up(federation)
+    keep_beforehand(federation)
+    return sealed
+
+
+def leave_north_behind(federation):
+    """Returns a ciphertext of the last key that eu-north gets."""
+    sealed = create_key(federation, LATE)
+    insist(federation, "decrypt", *at(federation, NORTH), stdin=sealed)
+    federation.kill(NORTH)
+    return sealed
+
+
+def start(federation, *nodes):
+    """Starts nodes, and waits until they answer, whatever they say."""
+    launch(federation, *nodes)
+
+    def answers(node):
+        return f"{node} " in federation.claviger("federation", "status", *at(federation, node), check=False).text
+
+    for node in nodes:
+        wait_for(f"{node} answers", lambda node=node: answers(node))
+
+
+def test_a_lost_majority_gets_back_the_keys_of_a_disk_that_returns(federation, ciphertext):
+    late = leave_north_behind(federation)
+    insist(federation, "key", "create", "eu/acme/only-west")
+    only_west = insist(federation, "encrypt", "eu/acme/only-west", *at(federation, WEST), stdin=b"west").stdout
+    insist(federation, "key", "disable", LATE)
+    insist(federation, "ca", "revoke", "--cert", "thief/cert.pem")
+    export_audit(federation, WEST, CENTRAL)
+    federation.kill(WEST)
+    lose(federation, CENTRAL)
+    start(federation, NORTH)
+
+    assert f"start {WEST}" in play(federation, RECOVER, WAITS).text
+
+    assert insist(federation, "decrypt", "--identity", "app", stdin=ciphertext).stdout == KEY.encode()
+    await_refusal(federation, "disabled", "decrypt", stdin=late)
+    assert is_refused(federation, "thief", ciphertext)
+    assert federation.claviger("doctor", check=False).code == 1
+
+    launch(federation, WEST)
+    await_fence(federation, WEST)
+    start(federation, CENTRAL)
+    play(federation, RECOVER)
+
+    assert insist(federation, "decrypt", stdin=only_west).stdout == b"west"
+    await_refusal(federation, "disabled", "decrypt", stdin=late)
+    insist(federation, "doctor")
+
+
+def test_a_total_loss_is_restored_with_the_shares_that_the_command_asks_for(federation, ciphertext):
+    lose(federation, WEST, CENTRAL, NORTH)
+    federation.claviger("local", "up")
+    *releases, with_shares = commands("recovery", "Everything is lost")
+    (node,) = {re.search(r"--node \S+", line)[0] for line in releases}
+
+    assert f"custodian release eu {node}" in play(federation, [f"{RECOVER[0]} --original-is-lost"], WAITS).text
+    play(federation, [*releases, with_shares])
+
+    assert insist(federation, "decrypt", "--identity", "app", stdin=ciphertext).stdout == KEY.encode()
+    insist(federation, "doctor")
+
+
+def test_a_lost_policy_holds_the_placement_until_an_operator_opens_it(federation, ciphertext):
+    leave_north_behind(federation)
+    statement = "{id: out, effect: forbid, principals: ['spiffe://claviger.local/workload/thief'], actions: [use]}"
+    (federation.folder / "out.yaml").write_text(f"statements: [{statement}]\n", encoding="utf-8")
+    insist(federation, "policy", "put", "eu", "out", "out.yaml")
+    export_audit(federation, WEST, CENTRAL)
+    lose(federation, WEST, CENTRAL)
+    start(federation, NORTH)
+    (row,) = re.findall(r"^\| Lost writes .*", section("recovery", "What it asks for"), re.MULTILINE)
+    listing, opening = re.findall(r"`(claviger [^`]+)`", row)
+
+    assert "may have taken access away" in play(federation, RECOVER, WAITS).text
+
+    await_refusal(federation, "stale", "decrypt", "--identity", "thief", stdin=ciphertext)
+    assert opening in await_finding(federation, "failure", "recovery", "eu")["advice"]
+    listed = play(federation, [listing])
+    assert "policy" in (listed.text + listed.stderr).lower()
+
+    insist(federation, "policy", "put", "eu", "out", "out.yaml")
+    play(federation, [opening])
+    start(federation, WEST, CENTRAL)
+    play(federation, RECOVER)
+
+    assert insist(federation, "decrypt", "--identity", "app", stdin=ciphertext).stdout == KEY.encode()
+    assert is_refused(federation, "thief", ciphertext)
