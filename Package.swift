@@ -702,7 +702,7 @@ let package = Package(
             name: "BackupJobsTests",
             dependencies: [
                 "Administration", "Backup", "BackupJobs", "Bytes", "ClientAPI", "KeyCrypto", "KeyModel",
-                "ObjectStorage", "RecoveryPlanning", "TestSupport",
+                "ObjectStorage", "RecoveryPlanning", "TestSupport", "HistoryMessages",
             ]),
         .testTarget(
             name: "AuditExportTests",

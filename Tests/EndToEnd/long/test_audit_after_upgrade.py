@@ -70,7 +70,9 @@ def test_a_log_of_a_former_release_gets_an_index_that_changes_no_answer(programs
         federation.claviger("audit", "verify", "eu")
 
 
-def test_a_former_release_exports_and_verifies_records_with_a_trace(shared_federation, tenant, tmp_path, version):
+def test_a_former_release_exports_and_verifies_records_with_a_trace_or_a_mark(
+    shared_federation, tenant, tmp_path, version
+):
     federation, old = shared_federation, str(released(version).folder / "claviger")
     federation.claviger("key", "create", f"{tenant}/k")
     federation.claviger("encrypt", f"{tenant}/k", "--traceparent", TRACE, stdin=b"x")
@@ -86,6 +88,7 @@ def test_a_former_release_exports_and_verifies_records_with_a_trace(shared_feder
     field = f'"traceparent":"{TRACE}"'
     assert (f'"door":"native {TRACE}"' if version == "0.2" else field) in by_old.read_text()
     assert field in by_new.read_text()
-    pairs = [(old, by_old), ("claviger", by_old), ("claviger", by_new)]
-    for program, export in pairs if version == "0.2" else [*pairs, (old, by_new)]:
+    # No release before 0.4 knows the fields of a mark, so each leaves it in the door.
+    assert '"door":"native @' in by_old.read_text() and '"redo":"harmless"' in by_new.read_text()
+    for program, export in [(old, by_old), ("claviger", by_old), ("claviger", by_new)]:
         federation.run(program, "audit", "verify", "--file", str(export), "--keys", str(keys), "--heads", str(heads))

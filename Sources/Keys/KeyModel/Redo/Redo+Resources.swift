@@ -1,5 +1,5 @@
 /// What the resources of a kind mean for access, and so for a redo.
-enum ResourceRole {
+package enum ResourceRole: Sendable {
     /// Its name is the digest of a secret or a random ID, and it lets its bearer in until it is deleted.
     case bearer
     /// The steps of a lease, which the leader and `claviger-database` take again by themselves.
@@ -14,7 +14,7 @@ enum ResourceRole {
     case data
 
     /// A kind without an answer counts as a restriction. A test checks that every shipped kind has one.
-    static let byKind: [String: ResourceRole] = [
+    package static let byKind: [String: ResourceRole] = [
         "secret-id": .bearer, "counted-secret-id": .bearer, "user-token": .bearer, "token": .bearer,
         "token-tenant": .bearer, "wrapped-answer": .bearer, "lease": .bearer,
         "pending-lease": .bookkeeping, "ended-lease": .bookkeeping, "lease-renewal": .bookkeeping,

@@ -20,7 +20,7 @@ extension FailoverClient {
     }
 
     /// Each call has one audit record, which must have room for all of its steps in case the redo is lost too.
-    static func batches(of writes: [LostWrite]) -> [[LostWrite]] {
+    package static func batches(of writes: [LostWrite]) -> [[LostWrite]] {
         var batches: [[LostWrite]] = []
         var room = (bytes: 0, text: 0)
         for write in writes {

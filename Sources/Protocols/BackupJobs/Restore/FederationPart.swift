@@ -1,5 +1,5 @@
 package import Administration
-import ClientAPI
+package import ClientAPI
 import Files
 import HistoryMessages
 package import KeyModel
@@ -33,7 +33,7 @@ package struct FederationPart: Encodable, Sendable {
         "this federation is a copy for good: it fences no disk of the original and wipes none of its shares, and no "
         + "other federation chooses, merges or prunes its backups"
 
-    init(_ message: Claviger_V1_RestoredFederation) {
+    package init(_ message: Claviger_V1_RestoredFederation) {
         self.message = message
         revocations = message.revocations
         policies = message.policies.map(\.name)
