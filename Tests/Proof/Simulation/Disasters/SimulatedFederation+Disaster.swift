@@ -63,6 +63,7 @@ extension SimulatedFederation {
     // MARK: Striking
 
     private func strikeIfReady() {
+        if plan.faults.contains(.diskCopies) { return advanceDiskCopies() }
         if plan.faults.contains(.lostEpochKeys) { return advanceLostEpochKey() }
         if plan.faults.contains(.missedMoves), !advanceMissedMove() { return }
         if plan.hasLaterHolders, !admitLaterHolder() { return }

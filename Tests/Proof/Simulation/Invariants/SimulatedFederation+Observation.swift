@@ -11,6 +11,7 @@ extension SimulatedFederation {
         case .halted(let group, let reason):
             // Its removal from this node, or a fence, ends a replica in order.
             guard node.published(of: group)?.isFenced == false else { return }
+            if isAhead(node), node.published(of: group)?.hasDiverged == true { return }
             if node.featureLevel < plan.newestFeatureLevel { return replaceProgram(of: node) }
             checker.fail("I5", "group \(group.rawValue) halted on \(node.name): \(reason)")
         case .quarantined(let group, let reason):

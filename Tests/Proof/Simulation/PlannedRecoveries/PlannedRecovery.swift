@@ -29,6 +29,9 @@ struct PlannedRecovery {
     /// The lost nodes that have got an empty disk, and have no new incarnation yet.
     var emptied: Set<Int> = []
     var lateDisks: [LateDisk] = []
+    var copies: DiskCopies?
+    /// The node that did not go back to a copy, until it is in service again.
+    var nodeAhead: (node: SimulatedNode, returnsAt: UInt64)?
 
     /// The options of the command, until it has nothing left to do with them.
     var orders = DisasterOrders()
@@ -52,6 +55,6 @@ struct PlannedRecovery {
 
     /// Whether nothing is left to turn up.
     func hasFoundAll(at now: UInt64) -> Bool {
-        lateDisks.isEmpty && now >= max(backupsFoundAt, lostBackupsFoundAt, exportsFoundAt)
+        lateDisks.isEmpty && nodeAhead == nil && now >= max(backupsFoundAt, lostBackupsFoundAt, exportsFoundAt)
     }
 }

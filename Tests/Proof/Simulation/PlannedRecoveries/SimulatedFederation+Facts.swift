@@ -23,7 +23,7 @@ extension SimulatedFederation {
     }
 
     private var answering: [SimulatedNode] {
-        nodes.filter { $0.condition == .running && (!$0.isGivenUp || $0.hasStoredFence) }
+        nodes.filter { $0.condition == .running && (!$0.isGivenUp || $0.hasStoredFence || isAhead($0)) }
     }
 
     private func standing(of node: SimulatedNode, in state: DirectoryState) -> DisasterFacts.Node.State {
@@ -42,11 +42,11 @@ extension SimulatedFederation {
             let position = HistoryPosition(
                 generation: node.view(of: group)?.placement?.generation ?? 0, term: last.term.rawValue,
                 index: last.index.rawValue)
-            let isStopped = node.published(of: group)?.isStopped == true
-            facts.replicas.append(
-                .init(
-                    at: node.name, node.keepsReplica(of: group) ? .kept : isStopped ? .halted : .running,
-                    position: position))
+            var condition = DisasterFacts.Replica.Condition.running
+            if let status = node.published(of: group), status.isStopped {
+                condition = status.isFenced ? .kept : status.hasDiverged ? .diverged : .halted
+            }
+            facts.replicas.append(DisasterFacts.Replica(at: node.name, condition, position: position))
         }
         let running = hosts.filter { $0.published(of: group)?.isStopped == false }
         let latest = (running.isEmpty ? hosts : running).max { $0.lastPosition(of: group) < $1.lastPosition(of: group) }

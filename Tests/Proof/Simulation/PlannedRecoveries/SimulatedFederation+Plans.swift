@@ -28,6 +28,7 @@ extension SimulatedFederation {
     /// Collects, plans, and begins the steps that are ready. Returns whether nothing is left to do.
     func followPlan() -> Bool {
         salvageLateDisks()
+        manageNodeAhead()
         guard let facts = collectFacts() else { return false }
         let plan = DisasterPlan(facts)
         disaster.planned.lastPlan = plan.words
@@ -95,7 +96,11 @@ extension SimulatedFederation {
             // Only nodes that are down for a moment make the plan turn to a fenced one.
             checker.require(
                 nodes.contains { !$0.isGivenUp && $0.condition != .running }, "I95", "a plan would \(step.text)")
-        case .fence, .replaceNodes, .adopt, .forgoRestore: checker.fail("I95", "a plan would \(step.text)")
+        case .fence:
+            guard let named, isAhead(named) else { return checker.fail("I95", "a plan would \(step.text)") }
+            events.note(.divergedNodeFenced)
+            enterFence(named, because: "fenced: a replica contradicts its group")
+        case .replaceNodes, .adopt, .forgoRestore: checker.fail("I95", "a plan would \(step.text)")
         }
     }
 

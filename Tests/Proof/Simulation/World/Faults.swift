@@ -85,10 +85,12 @@ package struct Faults: OptionSet, Hashable, Sendable {
     package static let plannedRecoveries = Faults(rawValue: 1 << 53)
     /// The disaster strikes below feature level `markedHistories`, where rows have no trails.
     package static let unmarkedHistories = Faults(rawValue: 1 << 57)
+    /// Two of three nodes start from copies of their disks, and operators follow the plan when the third returns.
+    package static let diskCopies = Faults(rawValue: 1 << 60)
     /// What a plan switches off: the writers whose models know no merge.
     static let notWithPlans: Faults = [.notWithPartners, .partners, .approvals, .caches, .aimed, .unmarkedHistories]
     /// The faults that decide where the one placement of their run is. They switch most other faults off.
-    package static let scripted: Faults = [.lineages, .missedMoves, .lostEpochKeys]
+    package static let scripted: Faults = [.lineages, .missedMoves, .lostEpochKeys, .diskCopies]
     /// The faults that stay on beside `scripted`.
     package static let withScripted: Faults = [
         .loss, .duplication, .reordering, .oneWayCuts, .partitions, .pauses, .crashes, .writeCrashes, .powerLoss,
@@ -186,6 +188,7 @@ package struct Faults: OptionSet, Hashable, Sendable {
         (.fencedRecoveries, "fenced-recoveries"), (.earlierDisks, "earlier-disks"),
         (.missedRecoveries, "missed-recoveries"), (.missedMoves, "missed-moves"), (.lostEpochKeys, "lost-epoch-keys"),
         (.plannedRecoveries, "planned-recoveries"), (.unmarkedHistories, "unmarked-histories"),
+        (.diskCopies, "disk-copies"),
         (.strandedAppends, "stranded-appends"), (.overtakenLoads, "overtaken-loads"), (.laterHolders, "later-holders"),
         (.staleBackups, "stale-backups"), (.lateDestructions, "late-destructions"), (.backlogs, "backlogs"),
     ]

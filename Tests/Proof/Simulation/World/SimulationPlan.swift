@@ -95,10 +95,11 @@ package struct SimulationPlan: Hashable, Sendable {
         if !faults.isDisjoint(with: .lineages) { return completedForLineages }
         if faults.contains(.missedMoves) { return completedForMissedMoves }
         if faults.contains(.lostEpochKeys) { return completedForLostEpochKeys }
+        if faults.contains(.diskCopies), stores == .inMemory { return completedForDiskCopies }
         guard isReconfigured, var unused = placements.first else { return self }
         var plan = self
         if hasDisaster {
-            plan.faults.subtract(.notInDisasters)
+            plan.faults.subtract([.notInDisasters, .diskCopies])
             // Operators need some seconds in which all survivors answer.
             plan.pace = max(pace, 500_000_000)
         }
@@ -176,6 +177,16 @@ package struct SimulationPlan: Hashable, Sendable {
     private var completedForLostEpochKeys: SimulationPlan {
         var plan = completedForMissedMoves
         plan.faults.formUnion([.lostEpochKeys, .turnover])
+        return plan
+    }
+
+    /// Three nodes, so that two are a majority of both groups.
+    private var completedForDiskCopies: SimulationPlan {
+        var plan = completedForMissedMoves
+        plan.nodes = 3
+        plan.placements[0].holders = [1, 2, 3]
+        plan.faults.subtract([.notWithPlans, .returningDisks])
+        plan.faults.formUnion([.diskCopies, .plannedRecoveries])
         return plan
     }
 

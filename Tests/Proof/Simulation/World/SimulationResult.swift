@@ -164,7 +164,7 @@ package enum RareEvent: Int, Hashable, Sendable, CaseIterable {
     case planEmptied, planInterrupted, fencedDiskReadmitted, diskSalvaged, lostWriteRepeated, warningAcknowledged
     case remnantMerged, backupMerged, mergeLeftKey, sourceDiscarded, sourceReplacedSurvivor, namedBaseReplacedRows
     case versionRenumbered, keyRenamed, destroyedOnlyInPlacement, destroyedOnlyInSource, rightNotMerged
-    case receiptAwaitedSource
+    case receiptAwaitedSource, startedFromCopies, divergedNodeFenced
     case auditRowWritten, auditRowNotRepeated, auditGapNoted
     case retentionShortened, pruneApproved
     case versionDelivered, rotationAwaitedPartner, lateAnswerRefused, keyWithheld, ownerEndedLease, leaseEndedByCount

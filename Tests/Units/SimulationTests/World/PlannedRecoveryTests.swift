@@ -4,19 +4,25 @@ import Testing
 
 @Suite("Simulated operators who follow the plan")
 struct PlannedRecoveryTests {
-    /// What nearly every run with a returning disk has.
-    static let commonEvents: [RareEvent] = [.planEmptied, .fencedDiskReadmitted, .remnantMerged]
+    /// What each kind of disaster must bring about in the unoptimized tests, and what else in the optimized ones.
+    static let kinds: [(faults: Faults, common: [RareEvent], rare: [RareEvent])] = [
+        (
+            [.plannedRecoveries, .disasters], [.planEmptied, .fencedDiskReadmitted, .remnantMerged],
+            [
+                .planInterrupted, .diskSalvaged, .lostWriteRepeated, .warningAcknowledged, .backupMerged, .mergeLeftKey,
+                .sourceDiscarded, .sourceReplacedSurvivor, .namedBaseReplacedRows, .versionRenumbered, .keyRenamed,
+                .destroyedOnlyInPlacement, .destroyedOnlyInSource, .rightNotMerged, .receiptAwaitedSource,
+            ]
+        ),
+        (.diskCopies, [.startedFromCopies, .divergedNodeFenced], [.remnantMerged, .backupMerged]),
+    ]
 
-    static let events: [RareEvent] =
-        commonEvents + [
-            .planInterrupted, .diskSalvaged, .lostWriteRepeated, .warningAcknowledged, .backupMerged, .mergeLeftKey,
-            .sourceDiscarded, .sourceReplacedSurvivor, .namedBaseReplacedRows, .versionRenumbered, .keyRenamed,
-            .destroyedOnlyInPlacement, .destroyedOnlyInSource, .rightNotMerged, .receiptAwaitedSource,
-        ]
+    static let events = kinds.flatMap { $0.common + $0.rare }
 
-    @Test("Every plan empties, and leaves no key of a disk or a backup behind") func plans() throws {
-        let faults: Faults = [.plannedRecoveries, .disasters, .turnover, .crashes]
-        let events = cases(Self.events, quick: Self.commonEvents)
+    @Test("Every plan empties, and leaves no key of a disk or a backup behind", arguments: kinds)
+    func plans(disaster: Faults, common: [RareEvent], rare: [RareEvent]) throws {
+        let faults = disaster.union([.turnover, .crashes])
+        let events = cases(common + rare, quick: common)
         let always: UInt64 = cases(300, quick: 1)
         var totals = SimulationTotals()
         for seed: UInt64 in 1...300 where seed <= always || events.contains(where: totals.events.missing.contains) {
