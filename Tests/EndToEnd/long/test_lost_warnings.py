@@ -57,7 +57,7 @@ def test_a_late_export_by_the_former_release_is_repeated_once_in_the_open_placem
     site.create("other")
     site.claviger("key disable eu/acme/orders")
     site.export("disableKey")
-    site.federation.run(old, *"audit export eu --jurisdiction EU --file old.jsonl".split())
+    site.federation.run(old, "audit", "export", "eu", "--jurisdiction", "EU", "--file", "old.jsonl")
     assert not any("redo" in record for record in site.records("old.jsonl"))
     site.lose_everything()
     site.claviger(f"{site.release()} --yes")
