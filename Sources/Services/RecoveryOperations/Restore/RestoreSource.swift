@@ -88,7 +88,8 @@ struct RestoreSource: Sendable {
         do {
             return try EpochShare.combine(shares, to: epoch, of: manifest, at: node)
         } catch {
-            let count = Set(shares.filter { $0.label.epoch == epoch }.map(\.label.number)).count
+            let own = BackupCipher.name(of: node.publicKey)
+            let count = Set(shares.filter { $0.label.epoch == epoch && $0.recipient == own }.map(\.label.number)).count
             throw count < manifest.required ? KMSError(reason: .sharesRequired, error.description) : error
         }
     }

@@ -1,0 +1,198 @@
+"""`claviger recover` merges, discards and restores the backups and remnants of a history that has lost."""
+
+import json
+
+import pytest
+from disasters import WEST, await_voters
+from restore_site import RestoreSite
+from two_histories import go_on_from_north, leave_north_behind, rotate
+
+from local_federation import wait_for
+from local_federation.federation import TRUST_DOMAIN
+
+FROM_BACKUPS = f"--backups vault/backups --share ann.{WEST} --share bob.{WEST}"
+SECRETS = "eu/acme/secret"
+SECRET_ACTIONS = ["readSecret", "createSecret", "updateSecret", "destroySecret", "describeSecret"]
+LARGE = "x" * 200_000
+
+
+class Site(RestoreSite):
+    def __init__(self, federation):
+        super().__init__(federation)
+        self.permit("secrets", federation.operator, SECRET_ACTIONS, {"tenant": "acme", "secret": "*"})
+        self.create("orders")
+
+    def permit(self, name, principal, actions, keys, effect="allow"):
+        statement = {"id": name, "effect": effect, "principals": [principal], "actions": actions, "keys": keys}
+        (self.folder / "policy.yaml").write_text(json.dumps({"name": name, "statements": [statement]}))
+        self.insist("policy put eu policy.yaml")
+
+    def put(self, name, value):
+        self.insist(f"secret put {SECRETS}/{name} value=-", stdin=value.encode())
+
+    def get(self, name, options=""):
+        return self.insist(f"secret get {SECRETS}/{name} --field value {options}").stdout.decode()
+
+    def recover(self, options="", code=0):
+        result = self.claviger(f"recover eu --yes --output json {options}", check=False)
+        assert result.code == code, result.text + result.stderr
+        return json.loads(result.stdout)
+
+    def go_back(self, first):
+        """Makes a second backup, and restores the first. Returns the name of the second."""
+        self.insist("placement turnover eu --wait")
+        skipped = self.back_up()
+        self.lose_everything()
+        self.insist(f"{self.release()} --backup {first} --yes")
+        return skipped
+
+    def await_no_remnant(self):
+        wait_for(
+            "the remnants are erased", lambda: not list(self.federation.directory.glob("nodes/*/data/remnants/eu/*"))
+        )
+
+
+@pytest.fixture
+def site(federation):
+    return Site(federation)
+
+
+def names(rows):
+    return sorted(row["name"] for row in rows)
+
+
+def needs(report):
+    return [need["kind"] for need in report["needs"]]
+
+
+def test_a_backup_brings_its_keys_and_secrets_and_no_right(site):
+    site.put("both", "first")
+    site.put("removed", "gone")
+    first = site.back_up()
+    site.create("lost", "taken")
+    rotate(site.federation, "eu/acme/orders")
+    site.seal("orders", "lost version")
+    site.put("large", LARGE)
+    site.put("both", "theirs")
+    site.permit("wide", site.issue("intruder"), ["use"], {"tenant": "acme"})
+    source = site.go_back(first)
+    site.claviger("key create eu/acme/taken")
+    rotate(site.federation, "eu/acme/orders")
+    site.seal("orders", "kept version")
+    site.put("both", "ours")
+    site.claviger(f"secret destroy {SECRETS}/removed --all --yes")
+
+    assert "shares" in needs(site.recover("--backups vault/backups", code=3))
+    site.recover(f"{FROM_BACKUPS} --dry-run", code=3)
+    site.refusal("key show eu/acme/lost")
+
+    (merge,) = site.recover(FROM_BACKUPS, code=3)["merges"]
+    (renamed,) = merge["renamed"]
+    assert renamed["name"] == "eu/acme/taken" and renamed["detail"].startswith("eu/acme/taken.merged-")
+    assert names(merge["added"]) == ["eu/acme/lost", f"{SECRETS}/large", renamed["detail"]]
+    assert [(row["versions"], row["newVersions"]) for row in merge["renumbered"]] == [([2], [3])]
+    assert (names(merge["left"]), names(merge["listed"])) == ([f"{SECRETS}/both"], ["wide"])
+    for label in ("lost", "lost version", "kept version"):
+        site.expect_opens(label)
+    site.expect_refused("taken", "disabled")
+    site.claviger(f"key enable {renamed['detail']}")
+    site.expect_opens("taken")
+    assert (site.get("large"), site.get("both")) == (LARGE, "ours")
+    site.refusal(f"secret get {SECRETS}/removed")
+    site.refusal("decrypt --identity intruder", stdin=site.ciphertexts["lost"])
+
+    take = f"{FROM_BACKUPS} --merge {source} --take-secret {SECRETS}/both"
+    site.permit("blind", site.federation.operator, ["readSecret"], {"tenant": "acme", "secret": "*"}, "forbid")
+    assert "readSecret" in site.refusal(f"recover eu --yes {take}")
+    site.claviger("policy delete eu blind")
+    report = site.recover(take, code=3)
+    assert names(report["merges"][0]["taken"]) == [f"{SECRETS}/both"] and report["merges"][0]["added"] == []
+    assert (site.get("both"), site.get("both", "--version 2")) == ("theirs", "ours")
+
+    # The source has another set of policies, so it may have taken access away.
+    assert needs(report) == ["open"]
+    site.claviger("placement open eu --yes")
+    assert site.recover("--backups vault/backups")["done"] == []
+
+
+def test_a_merge_needs_the_right_on_all_tenants_and_the_approvers(site):
+    first = site.back_up()
+    site.create("lost")
+    source = site.go_back(first)
+    clerk = f"spiffe://{TRUST_DOMAIN}/operator/clerk"
+    site.claviger(f"ca issue --ca .local/ca --uri {clerk} --out clerk")
+    site.permit("others", clerk, ["restoreBackup"], {"tenant": "globex"}, "forbid")
+    for options in (FROM_BACKUPS, f"--backups vault/backups --discard {source}"):
+        assert "restoreBackup" in site.refusal(f"recover eu --yes --identity clerk {options}")
+    site.claviger("policy delete eu others")
+
+    site.name_approvers()
+    assert "approvals" in needs(site.recover(FROM_BACKUPS, code=3))
+    site.refusal("key show eu/acme/lost")
+    assert site.json("approval list eu")[0]["summary"] == f"merge backup {source}"
+    site.approve()
+    site.recover(FROM_BACKUPS)
+    site.expect_opens("lost")
+
+
+def test_a_discard_lists_what_is_given_up_where_the_backup_opens(site):
+    first = site.back_up()
+    site.create("lost")
+    source = site.go_back(first)
+    discard = f"recover eu --discard {source} --dry-run"
+    assert "key eu/acme/lost, version 1" in site.refusal(f"{discard} {FROM_BACKUPS}")
+    assert "cannot be read" in site.refusal(f"{discard} --backups vault/backups")
+
+    # The placement has the backup on record, so its name is enough.
+    site.recover("--backups vault/backups", code=3)
+    site.name_approvers()
+    assert "approvals" in needs(site.recover(f"--discard {source}", code=3))
+    site.approve()
+    site.recover(f"--discard {source}")
+    assert site.recover(FROM_BACKUPS)["done"] == []
+    site.refusal("key show eu/acme/lost")
+
+
+def test_a_remnant_with_approvers_of_its_own_waits_for_their_signatures(site):
+    leave_north_behind(site.federation, "eu/acme/orders")
+    site.insist("key create eu/acme/lost")
+    site.seal("lost")
+    site.put("lost", "value")
+    site.name_approvers()
+    go_on_from_north(site.federation)
+
+    assert "approvals" in needs(site.recover("--request eu.request", code=3))
+    site.refusal("key show eu/acme/lost")
+    assert "change: merge remnant " in (site.folder / "eu.request").read_text()
+    site.claviger("approval sign eu.request --key dora.key --out dora.approval --yes")
+    report = site.recover("--approval dora.approval", code=3)
+    assert [row["kind"] for row in report["merges"][0]["listed"]] == ["approver"] and needs(report) == ["open"]
+    site.claviger("placement open eu --yes")
+    site.expect_opens("lost")
+    assert site.get("lost") == "value"
+    site.await_no_remnant()
+
+
+def test_open_rows_give_way_to_a_remnant_and_are_merged_afterwards(site):
+    leave_north_behind(site.federation, "eu/acme/orders")
+    site.insist("key create eu/acme/taken")
+    site.seal("taken", "theirs")
+    go_on_from_north(site.federation)
+    site.insist("key create eu/acme/taken")
+    site.seal("taken", "ours")
+    site.create("only-ours")
+    for node in ("eu-west", "eu-central"):
+        site.insist(f"node rejoin {node} --keep-stores --yes")
+    await_voters(site.federation, "eu")
+
+    def planned():
+        steps = json.loads(site.claviger("recover eu --dry-run --output json", check=False).stdout)["steps"]
+        return [step["source"] for step in steps if step["kind"] == "merge"]
+
+    report = site.recover(f"--from {wait_for('the plan has a remnant', planned)[0]}")
+    assert "restore" in [step["kind"] for step in report["done"]]
+    site.expect_opens("theirs")
+    site.expect_opens("only-ours")
+    site.expect_refused("ours", "disabled")
+    assert len([row for merge in report["merges"] for row in merge["renamed"]]) == 1
+    site.await_no_remnant()
