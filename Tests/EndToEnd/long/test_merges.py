@@ -12,18 +12,17 @@ from local_federation.federation import TRUST_DOMAIN
 
 FROM_BACKUPS = f"--backups vault/backups --share ann.{WEST} --share bob.{WEST}"
 SECRETS = "eu/acme/secret"
-SECRET_ACTIONS = ["readSecret", "createSecret", "updateSecret", "destroySecret", "describeSecret"]
 LARGE = "x" * 200_000
 
 
 class Site(RestoreSite):
     def __init__(self, federation):
         super().__init__(federation)
-        self.permit("secrets", federation.operator, SECRET_ACTIONS, {"tenant": "acme", "secret": "*"})
+        self.permit("secrets", federation.operator, ["secrets"], secrets={"tenant": "acme"})
         self.create("orders")
 
-    def permit(self, name, principal, actions, keys, effect="allow"):
-        statement = {"id": name, "effect": effect, "principals": [principal], "actions": actions, "keys": keys}
+    def permit(self, name, principal, actions, effect="allow", **selector):
+        statement = {"id": name, "effect": effect, "principals": [principal], "actions": actions, **selector}
         (self.folder / "policy.yaml").write_text(json.dumps({"name": name, "statements": [statement]}))
         self.insist("policy put eu policy.yaml")
 
@@ -74,7 +73,7 @@ def test_a_backup_brings_its_keys_and_secrets_and_no_right(site):
     site.seal("orders", "lost version")
     site.put("large", LARGE)
     site.put("both", "theirs")
-    site.permit("wide", site.issue("intruder"), ["use"], {"tenant": "acme"})
+    site.permit("wide", site.issue("intruder"), ["use"], keys={"tenant": "acme"})
     source = site.go_back(first)
     site.claviger("key create eu/acme/taken")
     rotate(site.federation, "eu/acme/orders")
@@ -102,7 +101,7 @@ def test_a_backup_brings_its_keys_and_secrets_and_no_right(site):
     site.refusal("decrypt --identity intruder", stdin=site.ciphertexts["lost"])
 
     take = f"{FROM_BACKUPS} --merge {source} --take-secret {SECRETS}/both"
-    site.permit("blind", site.federation.operator, ["readSecret"], {"tenant": "acme", "secret": "*"}, "forbid")
+    site.permit("blind", site.federation.operator, ["readSecret"], "forbid", secrets={"tenant": "acme"})
     assert "readSecret" in site.refusal(f"recover eu --yes {take}")
     site.claviger("policy delete eu blind")
     report = site.recover(take, code=3)
@@ -121,7 +120,7 @@ def test_a_merge_needs_the_right_on_all_tenants_and_the_approvers(site):
     source = site.go_back(first)
     clerk = f"spiffe://{TRUST_DOMAIN}/operator/clerk"
     site.claviger(f"ca issue --ca .local/ca --uri {clerk} --out clerk")
-    site.permit("others", clerk, ["restoreBackup"], {"tenant": "globex"}, "forbid")
+    site.permit("others", clerk, ["restoreBackup"], "forbid", keys={"tenant": "globex"})
     for options in (FROM_BACKUPS, f"--backups vault/backups --discard {source}"):
         assert "restoreBackup" in site.refusal(f"recover eu --yes --identity clerk {options}")
     site.claviger("policy delete eu others")
