@@ -93,6 +93,9 @@ BACKUPS = {
     "AcknowledgeWarnings": of_placement(flaw={"warnings_raised": 9}),
     "AwaitSources": of_placement(attempt=1),
     "Conclude": of_placement(attempt=1),
+    "StartMerge": of_placement(source="a/R", rehearsal=True, flaw={"source": "?"}),
+    "MergeChunk": fixed(session=_UNKNOWN_SESSION),
+    "DiscardSource": of_placement(source="B", rehearsal=True, flaw={"source": "?"}),
     "Recover": of_placement(flaw={"fenced_node": "x"}),
 }
 

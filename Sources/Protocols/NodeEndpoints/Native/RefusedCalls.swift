@@ -78,7 +78,7 @@ private enum RecordedMethod {
         "RemoveSubscription": .destroyKey, "Pull": .pullKeys,
         "ForgoRestore": .restoreBackup, "DescribeHistory": .recoverPlacement, "NoteBackup": .recoverPlacement,
         "RepeatWrites": .recoverPlacement, "AcknowledgeWarnings": .recoverPlacement, "AwaitSources": .recoverPlacement,
-        "Conclude": .recoverPlacement,
+        "Conclude": .recoverPlacement, "StartMerge": .restoreBackup, "DiscardSource": .restoreBackup,
         "RecordCluster": .cancelDestruction, "ListClusterRecords": .getKeyUsage, "ForgetCluster": .scheduleDestruction,
     ]
 
@@ -95,6 +95,7 @@ private enum RecordedMethod {
         "PruneAudit": .pruneAudit, "ReadChunk": .createBackup, "FinishBackup": .createBackup,
         "BeginRestore": .restoreBackup, "StartRestore": .restoreBackup, "StartPartialRestore": .restoreBackup,
         "WriteChunk": .restoreBackup, "WritePartialChunk": .restoreBackup, "FinishRestore": .restoreBackup,
+        "MergeChunk": .restoreBackup,
         "ApplyTopology": .applyTopology, "RemoveNode": .applyTopology, "TransferLeadership": .transferLeadership,
         "DrainNode": .manageNodes, "RejoinNode": .manageNodes, "FenceNode": .manageNodes, "IsolateNode": .manageNodes,
         "UpgradeCluster": .manageNodes, "Revoke": .manageNodes, "Unrevoke": .manageNodes,

@@ -143,10 +143,10 @@ extension NodeCore {
             MergeSource.EpochKey(number: EpochNumber($0.number), checkValue: Hexadecimal.decode($0.checkValue) ?? [])
         }
         let effect = exchange(&call.record.effect, with: .restore(.sourceNoted(source.name.description)))
+        defer { if effect != .empty { call.record.effect = effect } }
         guard runtime.view.ledger.source(source.name)?.digest != source.digest else { return source }
         let note = HistoryCommand.noteBackup(source, custodians: manifest.custodians, time: manifest.time)
         try await proposer.propose(.backup(.history(note)), idempotencyKey: [], call: &call)
-        if effect != .empty { call.record.effect = effect }
         return source
     }
 }
