@@ -165,7 +165,7 @@ struct DiskSalvage {
         defer { store.close() }
         let cluster = settings.topology.clusterID
         guard store.identity?.cluster ?? cluster == cluster else {
-            throw NodeFailure("this disk belongs to another federation: salvage it at a node with its clusterId")
+            throw NodeFailure("this disk belongs to another federation, which has another name or trust domain")
         }
         let epochs = try store.identity.map { identity in
             let epochs = try EpochStore(

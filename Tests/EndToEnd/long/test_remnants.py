@@ -1,7 +1,6 @@
-"""A replica that loses in a recovery stays on its disk until the placement has all its keys and secrets."""
+"""A replica that loses in a recovery stays on its disk until the placement contains, merges or discards it."""
 
 import json
-import shutil
 
 import pytest
 from disasters import CENTRAL, NORTH, WEST, at, await_fence, await_voters, data_of, insist, launch, lose, recover
@@ -10,6 +9,8 @@ from restore_site import EVERYTHING, RestoreSite
 from local_federation import wait_for
 
 ATTEST = f"placement attest-wipe eu {WEST} --incarnation 1"
+OF_REMNANTS = (WEST, 65534)
+SETTLED = "that the placement no longer needs"
 
 
 @pytest.fixture
@@ -24,7 +25,13 @@ def site(federation):
 
 
 def remnants(site, node=WEST):
-    return sorted(data_of(site.federation, node).glob("remnants/eu/*"))
+    return sorted(path for path in data_of(site.federation, node).glob("remnants/eu/*") if path.is_dir())
+
+
+def unwiped(site):
+    """The former holders that receipts wait for."""
+    rows = site.json("placement epochs eu")["formerHolders"]
+    return {(row["node"], row["incarnation"]) for row in rows if row["confirmed"] is None}
 
 
 def await_finding(site, words):
@@ -72,7 +79,12 @@ def test_the_only_copy_of_a_key_outlasts_a_rejoin_a_restart_and_a_change_of_seal
     finding = await_finding(site, "with 1 key version and 1 secret version that the placement lacks")
     (folder,) = remnants(site)
     assert (finding["severity"], finding["subject"]) == ("failure", WEST)
-    assert f"remove remnants/eu/{folder.name} from" in finding["advice"]
+    assert "claviger recover" in finding["advice"]
+    assert OF_REMNANTS in unwiped(site)
+    assert any(
+        line.split()[:2] == [WEST, "remnants"] for line in site.claviger("placement epochs eu").text.splitlines()
+    )
+    assert "keeps a remnant" in site.refusal(f"placement attest-wipe eu {WEST} --incarnation remnants")
     assert site.claviger("doctor", check=False).code == 1
     assert "keeps a remnant" in site.refusal(ATTEST)
     stored = b"".join(file.read_bytes() for file in folder.iterdir())
@@ -83,12 +95,14 @@ def test_the_only_copy_of_a_key_outlasts_a_rejoin_a_restart_and_a_change_of_seal
     site.federation.start(WEST)
     await_finding(site, "with 1 key version and 1 secret version that the placement lacks")
 
-    shutil.rmtree(folder)
+    site.claviger(f"recover eu --discard {WEST}/{folder.name} --yes")
+
+    await_no_remnant(site)
+    wait_for("receipts no longer wait for the remnant", lambda: OF_REMNANTS not in unwiped(site))
     site.insist(ATTEST)
-    site.insist("doctor")
 
 
-def test_other_material_under_the_same_number_is_kept(site):
+def test_other_material_under_the_same_number_is_kept_until_it_is_merged(site):
     site.federation.kill(NORTH)
     site.insist("key rotate eu/acme/orders")
     go_on_from_north(site)
@@ -96,23 +110,25 @@ def test_other_material_under_the_same_number_is_kept(site):
     site.insist("key rotate eu/acme/orders")
     site.federation.kill(WEST)
     site.federation.start(WEST)
-
     await_finding(site, "with 1 key version that the placement lacks")
 
-
-def test_a_remnant_goes_once_a_backup_has_brought_its_key(site):
-    site.federation.kill(NORTH)
-    site.insist("key create eu/acme/late")
-    site.seal("late")
-    site.back_up()
-    go_on_from_north(site)
-    bring_both_back(site)
-    await_finding(site, "with 1 key version that the placement lacks")
-
-    site.claviger(f"{site.release(NORTH)} --tenant acme --yes")
+    site.claviger("recover --yes")
 
     await_no_remnant(site)
-    site.expect_opens("late")
+    assert len(site.json("key show eu/acme/orders")["versions"]) == 3
+
+
+def test_a_remnant_with_a_lost_write_stays_although_it_has_no_other_key(site):
+    site.federation.kill(NORTH)
+    site.insist("key disable eu/acme/orders")
+    go_on_from_north(site)
+    bring_both_back(site)
+    await_finding(site, "with writes that the placement lacks")
+
+    site.claviger("recover --yes")
+
+    site.expect_refused("orders", "disabled")
+    await_no_remnant(site)
 
 
 def test_a_remnant_that_adds_nothing_waits_for_the_last_voter(site):
@@ -120,7 +136,7 @@ def test_a_remnant_that_adds_nothing_waits_for_the_last_voter(site):
     go_on_from_north(site)
     bring_west_back(site)
 
-    assert await_finding(site, "whose keys and secrets the placement has too")["severity"] == "warning"
+    assert await_finding(site, SETTLED)["severity"] == "warning"
     assert len(remnants(site)) == 1
 
     launch(site.federation, CENTRAL)
@@ -144,11 +160,11 @@ def test_a_replica_stays_while_no_remnant_can_be_written(site):
     await_finding(site, "with 1 key version that the placement lacks")
 
 
-def test_a_damaged_remnant_is_reported_and_stays(site):
+def test_a_damaged_remnant_is_reported_and_stays_until_it_is_discarded(site):
     site.federation.kill(NORTH)
     go_on_from_north(site)
     bring_west_back(site)
-    await_finding(site, "whose keys and secrets the placement has too")
+    await_finding(site, SETTLED)
     site.federation.kill(WEST)
     (folder,) = remnants(site)
     next(file for file in folder.iterdir() if len(file.name) == 64).write_bytes(b"damage")
@@ -157,6 +173,9 @@ def test_a_damaged_remnant_is_reported_and_stays(site):
 
     assert await_finding(site, "that cannot be read")["severity"] == "failure"
     assert remnants(site) == [folder]
+
+    site.claviger(f"recover eu --discard {WEST}/{folder.name} --yes")
+    await_no_remnant(site)
 
 
 def test_a_later_backup_of_another_branch_does_not_replace_the_survivor(site):
@@ -180,7 +199,7 @@ def test_a_later_backup_of_another_branch_does_not_replace_the_survivor(site):
     site.expect_opens("late")
 
 
-def test_a_replacement_keeps_the_secret_that_the_backup_has_deleted(site):
+def test_a_secret_that_the_backup_has_deleted_keeps_no_remnant_of_the_survivor(site):
     site.federation.kill(NORTH)
     site.insist("secret destroy eu/acme/secret/payroll --all --yes")
     site.back_up()
@@ -193,5 +212,6 @@ def test_a_replacement_keeps_the_secret_that_the_backup_has_deleted(site):
 
     site.claviger(f"{site.release(NORTH)} --replace --yes")
 
-    assert await_finding(site, "with 1 secret version that the placement lacks")["subject"] == NORTH
+    assert list(data_of(site.federation, NORTH).glob("remnants/eu/*"))
+    await_no_remnant(site)
     site.expect_opens("orders")

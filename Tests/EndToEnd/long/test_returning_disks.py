@@ -68,8 +68,7 @@ def test_a_disk_returns_after_its_node_has_run_on_an_empty_one(federation, asked
     launch(federation, WEST)
     await_fence(federation, WEST)
 
-    insist(federation, "node", "rejoin", WEST)
-    insist(federation, "node", "rejoin", WEST, "--keep-stores", *at(federation, asked))
+    federation.claviger("node", "rejoin", WEST, "--keep-stores", *at(federation, asked))
     insist(federation, "placement", "recover", "eu", "--yes")
 
     assert insist(federation, "decrypt", stdin=late).stdout == b"late"

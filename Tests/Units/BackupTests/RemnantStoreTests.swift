@@ -84,6 +84,30 @@ struct RemnantStoreTests {
         #expect(try folder.names(in: "remnants/eu") == [names[0].id])
     }
 
+    @Test func `an erasure is remembered across a restart, and its name is not used again meanwhile`() throws {
+        let name = try write()
+        try store.eraseAndRemember(name)
+        #expect(try restarted().list() == [] && restarted().erased() == [name])
+        #expect(try write() != name)
+        try store.forget(name)
+        #expect(try store.erased() == [])
+    }
+
+    @Test func `a remnant whose erasure has not begun is not reported as erased`() throws {
+        let name = try write()
+        try folder.write([UInt8](), "remnants/\(name).erased")
+        #expect(try restarted().list() == [name] && restarted().erased() == [])
+    }
+
+    @Test func `a copy keeps its name and its manifest under another seal`() throws {
+        let name = try write()
+        let elsewhere = try TemporaryFolder()
+        let other = try RemnantStore(data: elsewhere.path, cluster: [7], seal: ChangingSeal())
+        #expect(try other.copy(name, from: store) == name)
+        #expect(try other.open(name).manifestFile == store.manifestFile(of: name))
+        #expect(try other.copy(name, from: store) != name)
+    }
+
     @Test func `a write that fails leaves nothing`() throws {
         #expect(throws: BackupError.self) { try write { throw BackupError("no space") } }
         #expect(try folder.names(in: "remnants/eu") == [])

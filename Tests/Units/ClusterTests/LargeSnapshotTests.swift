@@ -73,6 +73,15 @@ struct LargeSnapshotTests {
 
     private func isRefusal(_ reply: Reply) -> Bool { if case .failure? = reply.value { true } else { false } }
 
+    @Test("A replica with writes that the snapshot lacks stops, and installs nothing")
+    func diverged() throws {
+        machine.hasOwnWrites = true
+        let reply = try transfer()
+        #expect(throws: ClusterError.self) { try reply.value?.get() }
+        #expect(try learner.core.status(of: group)?.hasDiverged == true && rowCount() == 0)
+        #expect(try learner.store.staged(for: group) == nil)
+    }
+
     @Test func `the shard serves its other groups while the rows are read, and installs them afterwards`() throws {
         let reply = try transfer()
         let other = GroupID(8)

@@ -16,6 +16,7 @@ final class RecordingOutbox: ShardOutbox {
 final class NotesMachine: ReplicatedStateMachine {
     var compactionLimit: LogIndex?
     var release: BackgroundWork?
+    var hasOwnWrites = false
     /// How many rows the loader of the last snapshot had read.
     private(set) var rowsFromLoader: Int?
 
@@ -31,6 +32,7 @@ final class NotesMachine: ReplicatedStateMachine {
     func didCommit(_ changes: TableChanges, at position: LogPosition) {}
     func takeRelease() -> BackgroundWork? { release.take() }
     func didLoad(_ table: any TableReader, at position: LogPosition) {}
+    func wouldLoseWrites(to table: any TableReader) -> Bool { hasOwnWrites }
     func makeLoader() -> (any TableLoader)? { NotesLoader() }
     func didLoad(_ table: any TableReader, at position: LogPosition, readBy loader: any TableLoader) {
         rowsFromLoader = (loader as? NotesLoader)?.rowCount.value

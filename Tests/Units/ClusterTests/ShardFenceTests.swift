@@ -39,6 +39,33 @@ struct ShardFenceTests {
         #expect(try cluster.write("b=x", at: leader)?.outcome as? [UInt8] == Array("2".utf8))
     }
 
+    @Test("A diverged replica stays stopped after a restart, until a fence keeps it for a recovery")
+    func divergence() throws {
+        let (cluster, group) = (try ShardCluster(), ShardCluster.group)
+        let node = try #require(cluster.elect())
+        try cluster.write("a=1", at: node)
+        let afterRestart = { () throws -> GroupStatus? in
+            let configuration = ShardConfiguration(replica: node.replica, seed: 1, session: 9)
+            let core = ShardCore(configuration: configuration, store: node.store, outbox: RecordingOutbox()) { _ in }
+            _ = try core.load(machineFor: { _ in (NotesMachine(), []) })
+            return core.status(of: group)
+        }
+
+        cluster.turn(node, [.diverge(group, Term(9))])
+        #expect(throws: ClusterError.self) { try cluster.write("a=2", at: node) }
+        #expect(throws: ClusterError.self) { try force(node, HistoryStart(after: .zero), in: cluster) }
+        #expect(try afterRestart()?.hasDiverged == true)
+
+        cluster.turn(node, [.setAside(group)])
+        for status in [node.core.status(of: group), try afterRestart()] {
+            #expect(status?.isFenced == true && status?.hasDiverged == false)
+        }
+
+        try force(node, HistoryStart(after: .zero), in: cluster)
+        #expect(try cluster.write("a=x", at: node)?.outcome as? [UInt8] == Array("1".utf8))
+        #expect(try afterRestart()?.stopped == nil)
+    }
+
     @Test("No history begins from a log that is longer than the caller saw")
     func changedLog() throws {
         let cluster = try ShardCluster()

@@ -18,6 +18,16 @@ import Verification
         #expect(rejoins)
     }
 
+    @Test("A replica that has diverged is a failure, whatever its words are") func diverged() {
+        var federation = SampleFederation()
+        federation.changeReplicas(of: 2) {
+            $0.stopped = "this replica is quarantined: its log is shorter"
+            $0.hasDiverged = true
+        }
+        let finding = federation.findings().first { $0.check == .node && $0.severity == .failure }
+        #expect(finding?.advice?.hasSuffix("keep this disk, and run 'claviger recover'") == true)
+    }
+
     @Test("Voters that run without a leader are counted as running") func leaderlessVoters() {
         var federation = SampleFederation(down: ["n1", "n2"])
         federation.changeReplicas(of: 0) { $0.leader = "" }

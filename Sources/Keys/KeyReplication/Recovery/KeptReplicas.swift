@@ -16,10 +16,7 @@ extension DirectoryGroup {
 
     /// Whether this group's leader can tell the node to remove its kept replica. A group that was never reassigned or
     /// recovered was created after that replica, and no recovery has compared the log of a node that is not involved.
-    /// From the directory's feature level `markedHistories` on that does not matter, because the remnant can be merged.
-    package func maySupersedeReplica(of node: UInt16, at level: UInt32 = FeatureLevel.first) -> Bool {
-        level >= FeatureLevel.markedHistories || (version > 1 || founder != nil) && involves(node)
-    }
+    package func maySupersedeReplica(of node: UInt16) -> Bool { (version > 1 || founder != nil) && involves(node) }
 
     /// The replicas among which a node with a kept replica looks for the leader.
     package func possibleLeaders(beside own: ReplicaID) -> [ReplicaID] {
@@ -37,6 +34,15 @@ extension LogReport {
 }
 
 extension DirectoryState {
+    /// Whether a replica with this rule, at a node in this region, may make way for the placement that has its name
+    /// now. That ends every chance to adopt it, so a merge of its remnant must be possible.
+    package func canMergeRemnant(under rule: Placement, in region: Region) -> Bool {
+        guard cluster?.featureLevel ?? 0 >= FeatureLevel.markedHistories, let present = placement(rule.name) else {
+            return false
+        }
+        return present.permits(region: region) && rule.permits(jurisdictions: present.allowedJurisdictions)
+    }
+
     /// Why the node must stop all its replicas, or nil if the directory names no later incarnation of it.
     package func fence(of own: ReplicaID, named name: String) -> String? {
         guard let entry = node(own.node), entry.incarnation > own.incarnation else { return nil }

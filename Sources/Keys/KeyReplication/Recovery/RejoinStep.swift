@@ -25,7 +25,7 @@ package struct FencedDisk: Hashable, Sendable {
         let isStranger = !lineages.contains(0) && lineages[0] != lineages[1] && !disks.former.contains(store)
         guard store != node.storeID, isStranger || cluster?.lostStores.contains(store) == true else { return }
         throw KMSError(
-            reason: .diskUnknown,
+            .invalidKeyState,
             "node \(node.name) has a disk from another setup of the federation: start it on an empty disk, and name "
                 + "the old one with --salvage")
     }
@@ -39,6 +39,8 @@ package struct KnownDisks: Hashable, Sendable {
     package var former: [[UInt8]]
     /// The store with which it last asked to connect.
     package var presented: [UInt8]?
+    /// That store, if it has a directory and belongs to an incarnation that was replaced.
+    package var replaced: [UInt8]?
     /// What it says itself. That outweighs all that was seen, since this node may have met it on another disk only.
     package var fenced: FencedDisk?
 
@@ -52,7 +54,8 @@ package struct KnownDisks: Hashable, Sendable {
         let earlier = (1..<max(1, node.incarnation)).map { ReplicaID(node: node.number, incarnation: $0) }
         abandoned = registry.abandonedDisk(of: node.number)
         former = earlier.compactMap { registry.store(of: $0) }
-        former += [registry.replacedStore(of: node.number), abandoned?.store].compactMap(\.self)
+        replaced = registry.replacedStore(of: node.number)
+        former += [replaced, abandoned?.store].compactMap(\.self)
         presented = registry.presentedStore(of: node.number)
     }
 
@@ -128,7 +131,8 @@ package enum RejoinStep: Hashable, Sendable {
         if let disk = disks.abandoned, disk.store == node.storeID || disk.incarnation > node.incarnation {
             return disk.store
         }
-        guard node.isOffered else {
+        // The node may have joined on another disk since, and has now been started on an earlier one.
+        guard node.isOffered || disks.replaced != nil else {
             throw KMSError(
                 reason: .nodeNotFenced, "node \(node.name) is not fenced: start it, and it continues with its stores")
         }

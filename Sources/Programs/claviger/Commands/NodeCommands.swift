@@ -89,8 +89,8 @@ struct NodeCommand: ParsableCommand {
                 guard .now < end else {
                     throw CommandFailure(
                         "node \(node.name) is still fenced after 30 s: keep its disk, and check that it reaches its "
-                            + "peers. If it has run on another disk since, run `claviger node rejoin \(node.name)`, "
-                            + "and then this command again")
+                            + "peers. If it runs version 0.3 and has had another disk since, run `claviger node rejoin "
+                            + "\(node.name)`, and then this command again")
                 }
                 try await Task.sleep(for: .milliseconds(200))
             }

@@ -121,7 +121,9 @@ extension FailoverClient {
     {
         var request = Claviger_V1_RejoinNodeRequest()
         request.keepStores = keepingStores
-        if keepingStores, let status = try? await probeStatus(node: node, timeout: .seconds(3)), status.hasFencedDisk {
+        if keepingStores, let status = try? await probeStatus(node: node, timeout: .seconds(3)), status.node == node,
+            status.hasFencedDisk
+        {
             request.fencedDisk = status.fencedDisk
         }
         request.node = node

@@ -35,13 +35,14 @@ extension PlacementController {
         return .soon
     }
 
-    /// Once the placement that was created again has a leader, the directory can no longer adopt the forgotten one.
-    /// Its keys then come back by a merge or a restore.
+    /// For a replica that the directory has forgotten, with its placement or as a holder. Once the directory's own group
+    /// has a leader, the replica's keys come back by a merge or a restore, and no longer by an adoption.
     func makeRemnant(of forgotten: PlacementRuntime, for group: DirectoryGroup) async throws(KMSError) -> NextPass {
-        guard forgotten.name == group.placement, featureLevel >= FeatureLevel.markedHistories,
+        guard forgotten.name == group.placement, let rule = forgotten.view.placement?.placement,
+            core.directory.state.canMergeRemnant(under: rule, in: core.region),
             let needed = await askLeader(of: group)?.needed
         else { throw Self.refusalToRemove(forgotten, for: group) }
-        guard try await isStillForgotten(forgotten) else { return .soon }
+        if forgotten.group.rawValue != group.id, try await !isStillForgotten(forgotten) { return .soon }
         guard forgotten.status.isFenced else {
             core.cluster.setAside(forgotten.group)
             return .soon
@@ -70,8 +71,8 @@ extension PlacementController {
     func removeIfSuperseded(_ kept: PlacementRuntime, of group: DirectoryGroup) async throws(KMSError)
         -> NextPass
     {
-        guard group.maySupersedeReplica(of: core.cluster.replica.node, at: featureLevel) else {
-            throw Self.refusalToRemove(kept, for: group)
+        guard group.maySupersedeReplica(of: core.cluster.replica.node) else {
+            return try await makeRemnant(of: kept, for: group)
         }
         return try await removeOnceLed(group)
     }

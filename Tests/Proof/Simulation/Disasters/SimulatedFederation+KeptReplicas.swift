@@ -60,7 +60,11 @@ extension SimulatedFederation {
     func removeIfSuperseded(by row: DirectoryGroup, at node: SimulatedNode) {
         let group = GroupID(row.id)
         let level = node.directory.state.cluster?.featureLevel ?? 0
-        guard row.maySupersedeReplica(of: node.replica.node, at: level), let leader = leader(of: group),
+        let state = node.directory.state
+        let region = state.node(node.replica.node).flatMap { state.region(named: $0.region) }
+        let rule = node.view(of: group)?.placement?.placement
+        let canMerge = rule.flatMap { rule in region.map { state.canMergeRemnant(under: rule, in: $0) } } ?? false
+        guard row.maySupersedeReplica(of: node.replica.node) || canMerge, let leader = leader(of: group),
             answers(leader, node),
             row.possibleLeaders(beside: node.replica).contains(leader.replica),
             let needed = leader.view(of: group)?.neededCheckValues, let live = leader.logReport(of: group)

@@ -47,6 +47,20 @@ struct KeptReplicaTests {
         let leader = Scene.log(50, isLeader: true)
         #expect(leader.supersedes(Self.end(inTerm: 4)))
         #expect(!leader.supersedes(Self.end(inTerm: 5)))
+        #expect(leader.supersedes(Self.end(inTerm: 5), at: FeatureLevel.markedHistories))
+    }
+
+    @Test(arguments: [
+        (FeatureLevel.markedHistories, ["EU"], true), (FeatureLevel.safeRestores, ["EU"], false),
+        (FeatureLevel.markedHistories, ["US"], false), (FeatureLevel.markedHistories, ["EU", "US"], false),
+    ])
+    func `a forgotten replica makes way only if its remnant can be merged`(
+        level: UInt32, allowed: [String], expected: Bool
+    ) throws {
+        var state = try Scene(level: level).evidence.directory
+        state.placements = [Placement(name: Scene.name, allowedJurisdictions: allowed)]
+        let rule = Placement(name: Scene.name, allowedJurisdictions: ["EU"])
+        #expect(state.canMergeRemnant(under: rule, in: ReplicaFixture.regions[0]) == expected)
     }
 
     @Test func `a node is fenced only by a later incarnation`() {

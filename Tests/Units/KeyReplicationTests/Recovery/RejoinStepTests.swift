@@ -38,7 +38,27 @@ struct RejoinStepTests {
         KnownDisks(abandoned: RejoinOffer(incarnation: incarnation, store: old), former: [old])
     }
 
+    /// The node that is asked has met another disk only.
+    private static func told(_ incarnation: UInt16) -> KnownDisks {
+        var disks = KnownDisks(former: [[7]], presented: [7])
+        disks.fenced = FencedDisk(incarnation: incarnation, store: old, firstLineage: 0)
+        return disks
+    }
+
+    private static var backOnOld: KnownDisks {
+        var disks = KnownDisks(former: [old], presented: old)
+        disks.replaced = old
+        return disks
+    }
+
     static let rows = [
+        Row("an earlier disk after another has joined", Scene.node(2, incarnation: 2), keeps: true, backOnOld, "3 old"),
+        Row("a node that has fenced itself", inService, keeps: true, told(1), "2 old"),
+        Row("its own word on a disk that was never met", fenced, keeps: true, told(1), "3 old"),
+        Row("its own word after another disk has joined", Scene.node(2, incarnation: 4), keeps: true, told(1), "5 old"),
+        Row("its own word on a higher incarnation", fenced, keeps: true, told(4), "3, 4, 5 old"),
+        Row("its own word again", returning, keeps: true, told(1), ""),
+        Row("its own word on the offered incarnation", returning, keeps: true, told(3), "4 old"),
         Row("a lost disk", inService, keeps: false, met, "2"),
         Row("an empty disk again", fenced, keeps: false, met, ""),
         Row("an empty disk in place of the stores", returning, keeps: false, met, "4"),
@@ -57,6 +77,20 @@ struct RejoinStepTests {
     func decision(_ row: Row) {
         #expect(Self.outcome(of: row, isConnected: false) == row.expected)
         #expect(Self.outcome(of: row, isConnected: true) == "nodeStillRunning")
+    }
+
+    @Test func `a disk of another setup cannot rejoin`() {
+        let (store, lost) = ([UInt8](repeating: 1, count: 16), [UInt8](repeating: 2, count: 16))
+        var cluster = ClusterRecord(cluster: [7], operators: [], nextGroup: 3, clock: 1, featureLevel: 5)
+        cluster.firstLineage = 9
+        cluster.lostStores = [lost]
+        let isAccepted = { [cluster] (store: [UInt8], lineage: UInt64, known: [[UInt8]]) -> Bool in
+            let disk = FencedDisk(incarnation: 1, store: store, firstLineage: lineage)
+            return (try? disk.check(of: Self.fenced, in: cluster, among: KnownDisks(former: known))) != nil
+        }
+        let accepted = [isAccepted(store, 9, []), isAccepted(store, 0, []), isAccepted(store, 8, [store])]
+        let refused = [isAccepted(store, 8, []), isAccepted(lost, 9, [lost]), isAccepted([1], 9, [])]
+        #expect(accepted == [true, true, true] && refused == [false, false, false])
     }
 
     @Test func `takes the place of its former incarnation in every group`() throws {
