@@ -90,7 +90,8 @@ struct StoredFederationTests {
         #expect(hasPassed, "\(end)")
     }
 
-    /// Starts a stored federation and has the body look at it. Then makes and uses a key beside each of `keys`.
+    /// Starts a stored federation and has the body look at it. Then makes and uses a key beside each of `keys`, before
+    /// and after the upgrade is completed.
     private func visit(
         _ release: Release, topology: String = "topology.yaml", directory: String = "fed", keys: [String],
         _ body: (StoredAnswers) async throws -> Void
@@ -98,13 +99,16 @@ struct StoredFederationTests {
         try await open(release, topology: topology, directory: directory) { path, federation in
             try await serve(federation, keys: keys) { client in
                 try await body(StoredAnswers(path: path, federation: federation))
-                for key in keys {
-                    let made = try await client.createKey("\(key)-of-today").key
-                    let sealed = try await client.encrypt(key: made.name, plaintext: [7])
-                    #expect(Array(try await client.decrypt(ciphertext: Array(sealed.ciphertext)).plaintext) == [7])
+                for level in [release.highestFeatureLevel, FeatureLevel.highest] {
+                    if level > release.highestFeatureLevel { try await federation.completeUpgrade(client) }
+                    for key in keys {
+                        let made = try await client.createKey("\(key)-of-level-\(level)").key
+                        let sealed = try await client.encrypt(key: made.name, plaintext: [7])
+                        #expect(Array(try await client.decrypt(ciphertext: Array(sealed.ciphertext)).plaintext) == [7])
+                    }
+                    try await federation.expectLevel(level, client)
+                    try await federation.expectGood()
                 }
-                try await federation.expectLevel(release.highestFeatureLevel, client)
-                try await federation.expectGood()
             }
         }
     }
