@@ -91,13 +91,28 @@ package struct RecoveryReport: Encodable {
 }
 
 extension DisasterPlan {
+    var stepsText: String {
+        Self.section("plan:", entries.enumerated().map { "\($0.offset + 1). \($0.element.step.text)" })
+    }
+
     /// The steps, and what they wait for.
     var text: String {
-        let numbered = entries.enumerated().map { "  \($0.offset + 1). \($0.element.step.text)" }
         let sections = [
-            ("plan:", numbered), ("under way:", waits.map { "  - \($0.text)" }),
-            ("waiting for you; then run the command again:", needs.map { "  - \($0.text)" }),
+            stepsText, Self.section("under way:", waits.map { "- \($0.text)" }),
+            Self.section("waiting for you; then run the command again:", needs.map { "- \($0.text)" }),
         ]
-        return sections.filter { !$0.1.isEmpty }.flatMap { [$0.0] + $0.1 }.joined(separator: "\n")
+        return sections.filter { !$0.isEmpty }.joined(separator: "\n")
+    }
+
+    private static func section(_ heading: String, _ lines: [String]) -> String {
+        lines.isEmpty ? "" : ([heading] + lines).joined(separator: "\n  ")
+    }
+}
+
+extension PlanStep {
+    /// Whether the other step does all that this one does. The directory's recovery fences nodes for placements too.
+    func isCovered(by other: PlanStep) -> Bool {
+        kind == other.kind && placement == other.placement && node == other.node && source == other.source
+            && fencedNodes.allSatisfy(other.fencedNodes.contains)
     }
 }

@@ -36,6 +36,7 @@ package final class RecoveryRun {
     private var waitingSince: [PlanWait: ContinuousClock.Instant] = [:]
     private var rehearsed: [PlanStep: StepResult] = [:]
     private var confirmed: Set<PlanStep> = []
+    private var previewed: Set<PlanStep> = []
     private var done: [PlanStep] = []
     private var merges: [MergeReport] = []
     private var report: RecoveryReport?
@@ -92,14 +93,20 @@ package final class RecoveryRun {
             report = try report(on: plan, picture)
             return
         }
-        if ready.contains(where: { $0.needsConsent && !confirmed.contains($0) }) {
-            Console.complain(plan.text)
+        if ready.contains(where: needsConsent) {
+            Console.complain(plan.stepsText)
             for step in ready { tell(rehearsed[step]?.details) }
             try confirm()
-            // A step that names a source or fences a node is confirmed once its rehearsal was shown.
-            confirmed.formUnion(ready + plan.entries.map(\.step).filter { $0.placement == nil })
+            confirmed.formUnion(ready)
+            previewed.formUnion(plan.entries.map(\.step))
         }
         for step in ready where isDue(step) { await take(step, with: steps) }
+    }
+
+    /// A step that a confirmed plan has listed is asked about again only if its rehearsal has more to say.
+    private func needsConsent(_ step: PlanStep) -> Bool {
+        guard step.needsConsent, !confirmed.contains(step) else { return false }
+        return rehearsed[step]?.details.isEmpty != true || !previewed.contains(where: step.isCovered(by:))
     }
 
     private func tell(_ details: String?) { if let details, !details.isEmpty { Console.complain(details) } }
@@ -151,11 +158,19 @@ package final class RecoveryRun {
         return result
     }
 
+    private func awaitsBase(_ placement: String, in plan: DisasterPlan) -> Bool {
+        let steps = plan.entries.map(\.step) + obstacles.keys
+        let isRestored = steps.contains { if case .restore(placement, _, _) = $0 { !done.contains($0) } else { false } }
+        return isRestored || plan.needs.contains { if case .base(placement, _) = $0 { true } else { false } }
+    }
+
     private func report(on plan: DisasterPlan, _ picture: RecoveryCollector.Picture) throws -> RecoveryReport {
         var lost: [RecoveryReport.Loss] = []
         var caveats: [String] = []
         for placement in picture.facts.placements.map(\.name) where placement == orders.placement ?? placement {
             let evidence = try collector.evidence(of: placement)
+            // Beside rows that a source is going to replace, every write would look lost.
+            guard !awaitsBase(placement, in: plan) else { continue }
             // Without marks only the rehearsals could tell what is lost.
             let changes =
                 picture.histories[placement].map { evidence.lostChanges(beside: $0, directory: picture.directoryTrail) }
