@@ -105,7 +105,13 @@ extension DisasterPlan {
         guard max(source.featureLevel, FeatureLevel.safeRestores) <= facts.featureLevel else {
             return add(.upgrade(placement.name, absent: facts.nodes(.silent)))
         }
-        add(.restore(placement.name, from: name, replaces: replaces), isReady: isReady, facts)
+        // A working group takes a restore only with all its voters, who get their votes together.
+        let missing =
+            placement.group.hasMajority ? placement.holders.filter { !placement.group.voters.contains($0) } : []
+        let step = PlanStep.restore(placement.name, from: name, replaces: replaces)
+        guard add(step, isReady: isReady && missing.isEmpty, facts), isReady else { return }
+        guard missing.allSatisfy({ facts.node($0)?.takesPart == true }) else { return }
+        for node in missing where !waits.contains(.joining(node: node)) { add(.joining(node: node), facts) }
     }
 
     // MARK: Sources

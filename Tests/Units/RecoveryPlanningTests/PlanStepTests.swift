@@ -145,6 +145,21 @@ struct PlanStepTests {
         #expect(facts.plan.entries.map(\.step) == [.restore("eu", from: .backup, replaces: true)])
     }
 
+    @Test func `a sole survivor is replaced only when the other holders vote again`() {
+        let restore = PlanStep.restore("eu", from: .backup, replaces: true)
+        var facts = DisasterFacts.with {
+            $0.eu.rows?.stage = .redoing
+            ($0.eu.group.voters, $0.eu.group.working) = (["c"], ["c"])
+            $0.add(.backup, .open) { $0.isAheadOfSurvivor = true }
+            $0[node: "a"].state = .silent
+        }
+        #expect(facts.plan.laterSteps == [restore] && facts.plan.waits.isEmpty)
+        #expect(facts.plan.needs == [.startNode("a", neededBy: ["eu"])])
+        facts[node: "a"].state = .member
+        #expect(facts.plan.laterSteps == [restore])
+        #expect(facts.plan.waits == [.joining(node: "a"), .joining(node: "b")])
+    }
+
     @Test func `a named base replaces the rows once`() {
         var facts = DisasterFacts.with {
             $0.add(.backup, .open)
