@@ -1,3 +1,4 @@
+import AuditFormats
 package import KeyModel
 
 /// Reads the records that have a mark. They are data: no sentence is parsed, and no clock is compared.
@@ -77,8 +78,19 @@ extension AuditLine {
     /// Describes the write to the operator who has to make it again.
     var warning: String {
         let name = [placement, tenant, keyName].filter { !$0.isEmpty }.joined(separator: "/")
-        let summary = effect.prefix { $0 != ";" }.prefix(160)
+        let clauses = typedEffect.clauses
+        let summary = (clauses.first(where: \.namesSubject) ?? clauses.first)?.text.prefix(160) ?? ""
         return "\(timeText) \(action) in \(name.isEmpty ? "the federation" : name)"
             + "\(summary.isEmpty ? "" : " (\(summary))"), by \(principal)"
+    }
+}
+
+extension AuditEffect {
+    /// Whether the clause says what was changed, although another one may stand before it.
+    fileprivate var namesSubject: Bool {
+        switch self {
+        case .access(.policyStored), .access(.policyDeleted), .federation(.plan): true
+        default: false
+        }
     }
 }
