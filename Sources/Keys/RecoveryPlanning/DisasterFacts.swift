@@ -128,6 +128,8 @@ package struct DisasterFacts: Hashable, Sendable {
     package var obstacles: [PlanStep: PlanNeed] = [:]
     /// What has been under way for so long that no step waits for it any more.
     package var overdueWaits: Set<PlanWait> = []
+    /// The nodes that have answered since the recovery began.
+    package var heardNodes: Set<String> = []
 
     package init() {}
 

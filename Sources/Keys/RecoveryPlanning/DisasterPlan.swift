@@ -22,6 +22,8 @@ package struct DisasterPlan: Hashable, Sendable {
     package var readySteps: [PlanStep] { entries.filter(\.isReady).map(\.step) }
 
     package init(_ facts: DisasterFacts) {
+        // Such a node is not lost, so no step may fence it or go on without its disk.
+        for node in facts.nodes(.silent) where facts.heardNodes.contains(node) { add(.restart(node: node), facts) }
         planDirectory(facts)
         let hasDirectory = facts.directory.hasMajority && !facts.directory.hasRivalLeaders
         planNodes(facts, isReady: hasDirectory)
@@ -66,7 +68,8 @@ package struct DisasterPlan: Hashable, Sendable {
         }
         // A fenced node cannot know who votes in the history that it abandons.
         let lost = survivor == nil ? facts.nodes.map(\.name).filter { $0 != base.node } : facts.lostVoters(of: group)
-        add(.recoverDirectory(at: base.node, isFenced: survivor == nil, givingUp: lost), isReady: true, facts)
+        let step = PlanStep.recoverDirectory(at: base.node, isFenced: survivor == nil, givingUp: lost)
+        add(step, isReady: waits.isEmpty, facts)
     }
 
     // MARK: Nodes

@@ -125,13 +125,15 @@ package enum PlanWait: Hashable, Sendable {
     /// Of a placement, or for nil of the directory.
     case election(String?)
     case joining(node: String)
+    /// A node restarts when it takes its next incarnation.
+    case restart(node: String)
     case remnant(of: String, at: String)
     case comparison(of: String, SourceName)
 
     package var placement: String? {
         switch self {
         case .election(let name): name
-        case .joining: nil
+        case .joining, .restart: nil
         case .remnant(let name, _), .comparison(let name, _): name
         }
     }
@@ -143,6 +145,7 @@ package enum PlanWait: Hashable, Sendable {
             "enough voters of \(name ?? "the directory") run to elect a leader: if they do not, repair the network "
                 + "between their peer ports"
         case .joining(let node): "\(node) is joining: if it does not, check that it reaches the other nodes' peer ports"
+        case .restart(let node): "\(node) has stopped answering, as in a restart: if it stays away, see its log"
         case .remnant(let name, let node):
             "\(node) is turning its replica of \(name) into a remnant: if it does not, its log has the cause"
         case .comparison(let name, let source): "a holder of \(name) is comparing \(source.phrase) with the placement"

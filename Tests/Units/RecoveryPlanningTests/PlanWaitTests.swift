@@ -21,6 +21,17 @@ struct PlanWaitTests {
         #expect(facts.plan.readySteps.isEmpty)
     }
 
+    @Test func `a node that has just answered is not given up before its restart is overdue`() {
+        var facts = DisasterFacts.with {
+            $0.lose("b", "c", "d")
+            $0.heardNodes = ["a", "b", "e"]
+        }
+        #expect(facts.plan.waits == [.restart(node: "b")])
+        #expect(facts.plan.readySteps.isEmpty)
+        facts.overdueWaits = [.restart(node: "b")]
+        #expect(facts.plan.readySteps.map(\.kind) == ["recover-directory"])
+    }
+
     @Test func `a kept replica becomes a remnant before the placement opens`() {
         let facts = DisasterFacts.with {
             $0.eu.group.stop("b", as: .kept)

@@ -34,6 +34,7 @@ package final class RecoveryRun {
     private var forgottenMoves: [String: String] = [:]
     private var attempts: [PlanStep: Attempt] = [:]
     private var waitingSince: [PlanWait: ContinuousClock.Instant] = [:]
+    private var heardNodes: Set<String> = []
     private var rehearsed: [PlanStep: StepResult] = [:]
     private var confirmed: Set<PlanStep> = []
     private var previewed: Set<PlanStep> = []
@@ -70,6 +71,8 @@ package final class RecoveryRun {
     private func round(_ client: FailoverClient) async throws {
         var picture = try await collector.picture(client, orders: orders)
         picture.facts.obstacles = obstacles
+        heardNodes.formUnion(picture.facts.nodes.filter { $0.state != .silent }.map(\.name))
+        picture.facts.heardNodes = heardNodes
         for (place, placement) in picture.facts.placements.enumerated() where placement.forgottenAt == nil {
             picture.facts.placements[place].forgottenAt = forgottenMoves[placement.name]
         }
