@@ -93,8 +93,8 @@ package enum RejoinStep: Hashable, Sendable {
         }
         let steps: [RejoinStep]
         if keepingStores, let disk = disks.fenced {
-            // A disk takes only an offer above its own incarnation.
-            let passed = max(0, Int(disk.incarnation) - Int(node.incarnation))
+            // A disk takes only an offer above its own incarnation, and the directory gives no store two in a row.
+            let passed = max(disk.store == node.storeID ? 1 : 0, Int(disk.incarnation) - Int(node.incarnation))
             let stands = node.isOffered && node.storeID == disk.store && node.incarnation > disk.incarnation
             steps = stands ? [] : Array(repeating: .offerEmptyDisk, count: passed) + [.offerStore(disk.store)]
         } else if keepingStores {

@@ -53,12 +53,12 @@ struct RejoinStepTests {
 
     static let rows = [
         Row("an earlier disk after another has joined", Scene.node(2, incarnation: 2), keeps: true, backOnOld, "3 old"),
-        Row("a node that has fenced itself", inService, keeps: true, told(1), "2 old"),
+        Row("a node that has fenced itself", inService, keeps: true, told(1), "2, 3 old"),
         Row("its own word on a disk that was never met", fenced, keeps: true, told(1), "3 old"),
         Row("its own word after another disk has joined", Scene.node(2, incarnation: 4), keeps: true, told(1), "5 old"),
         Row("its own word on a higher incarnation", fenced, keeps: true, told(4), "3, 4, 5 old"),
         Row("its own word again", returning, keeps: true, told(1), ""),
-        Row("its own word on the offered incarnation", returning, keeps: true, told(3), "4 old"),
+        Row("its own word on the offered incarnation", returning, keeps: true, told(3), "4, 5 old"),
         Row("a lost disk", inService, keeps: false, met, "2"),
         Row("an empty disk again", fenced, keeps: false, met, ""),
         Row("an empty disk in place of the stores", returning, keeps: false, met, "4"),
