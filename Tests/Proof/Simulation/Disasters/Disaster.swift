@@ -24,7 +24,7 @@ struct Disaster {
         /// When it comes back with its old disk; nil if it never does, or has.
         var returnsAt: UInt64?
         /// From when on it can reach the nodes that have heard of its fence; nil if it never returns.
-        let meetsAt: UInt64?
+        var meetsAt: UInt64?
     }
 
     var stage = Stage.ahead

@@ -26,8 +26,10 @@ final class SimulatedRemnant {
         self.group = group
         self.rule = rule
         self.epochKeys = epochKeys
-        contents = SimulatedBackup(
-            name, of: group, rows.image, items: try rows.runs.allItems(), trail: rows.trailAsSource ?? Trail())
+        let items = try rows.writes.map(BackupItem.write) + rows.runs.allItems()
+        var contents = SimulatedBackup(name, of: group, rows.image, items: items, trail: rows.trailAsSource ?? Trail())
+        contents.logStart = rows.logStart
+        self.contents = contents
         var collector = HeldVersionCollector()
         for item in contents.items { collector.take(item, digest: epochKeys.digest) }
         versions = collector.versions

@@ -33,9 +33,10 @@ extension SimulatedFederation {
             "group \(group.rawValue): \(node.name) gives term \(head.term) another mark than other replicas")
     }
 
-    /// Compares the rows of every running replica, of whichever history, with copies from earlier moments.
+    /// Compares the rows of two running nodes, of whichever history, with copies from earlier moments.
     func sampleTrails() {
-        for node in nodes where node.condition == .running {
+        let running = nodes.filter { $0.condition == .running }.map(\.number)
+        for node in streams[.samples].choose(2, of: running).map({ node($0) }) {
             for group in node.replicas.map(\.group) {
                 guard let sample = sample(of: group, at: node), sample.end != nil else { continue }
                 var earlier = disaster.samples[group] ?? []

@@ -11,7 +11,9 @@ extension SimulatedFederation {
     private static let prefix = "m"
 
     func writeOnBothSides() {
-        guard disaster.stage != .over, let placement = plan.placements.first else { return }
+        guard disaster.stage != .over, phase == .trouble || disaster.stage == .ahead,
+            let placement = plan.placements.first
+        else { return }
         schedule(at: now + random.milliseconds(20..<200)) { self.writeOnBothSides() }
         for node in nodes where node.condition == .running && isFresh(placement.group, at: node) {
             guard node.published(of: placement.group)?.isLeader == true,
