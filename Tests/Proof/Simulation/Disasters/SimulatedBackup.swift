@@ -9,6 +9,8 @@ struct SimulatedBackup {
     let origin: Restoration.Origin
     let items: [BackupItem]
     let image: KeyImage
+    /// Those of the image, decoded once.
+    let keys: [Key]
     /// As its manifest has it.
     let trail: Trail
     /// The last write before those that its items repeat. Nil for a backup.
@@ -28,6 +30,7 @@ struct SimulatedBackup {
     init(_ source: SourceName, of group: GroupID, _ image: KeyImage, items: [BackupItem], trail: Trail) {
         self.source = source
         self.image = image
+        keys = image.keys
         self.items = items
         self.trail = trail
         let position = HistoryPosition(

@@ -14,7 +14,7 @@ extension SimulatedFederation {
     var pendingDisaster: String? {
         guard plan.hasDisaster, disaster.stage != .over else { return nil }
         if disaster.stage == .ahead { return "the federation never was ready for its disaster" }
-        if plan.followsPlans { return "the plan has \(disaster.planned.lastPlan)" }
+        if plan.followsPlans { return "the plan has \(disaster.planned.lastPlan?.words ?? "no facts")" }
         if let group = disaster.toRecover.first(where: { !worksAgain($0) }) {
             return "group \(group.rawValue) is not recovered"
         }

@@ -35,7 +35,7 @@ final class SimulatedRemnant {
         versions = collector.versions
     }
 
-    var keys: [Key] { contents.image.keys.filter { $0.origin == nil } }
+    var keys: [Key] { contents.keys.filter { $0.origin == nil } }
 }
 
 /// The loops of `RemnantKeeper` around the production replay, comparison and verdict.

@@ -40,8 +40,7 @@ struct PlannedRecovery {
     /// How often operators may still name another base, and how often their command is still killed.
     var changesOfBase = 0
     var kills = 0
-    /// What the last plan had, for a run that fails.
-    var lastPlan = "nothing is planned yet"
+    var lastPlan: DisasterPlan?
     var materials: [GroupID: MaterialHistory] = [:]
 
     func backupsAtHand(of group: GroupID, at now: UInt64) -> [SimulatedBackup] {

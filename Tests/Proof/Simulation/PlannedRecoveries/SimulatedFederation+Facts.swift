@@ -136,7 +136,7 @@ extension DisasterFacts.Rows {
 extension SimulatedBackup {
     fileprivate var place: BackupPlace {
         var place = BackupPlace(id: name, position: origin.position, trail: trail.marks.isEmpty ? nil : trail)
-        place.hasKeys = !image.keys.isEmpty
+        place.hasKeys = !keys.isEmpty
         return place
     }
 }

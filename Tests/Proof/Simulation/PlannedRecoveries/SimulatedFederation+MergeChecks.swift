@@ -19,7 +19,7 @@ extension SimulatedFederation {
     /// destroyed or discarded. Every key whose disabling is in an export is disabled.
     func checkNothingIsOwed(in group: GroupID) {
         guard let view = confirmedRows(of: group), let wraps = checker.groups[group]?.wraps else { return }
-        for backup in disaster.planned.backupsAtHand(of: group, at: now) { owe(backup.image.keys, in: group) }
+        for backup in disaster.planned.backupsAtHand(of: group, at: now) { owe(backup.keys, in: group) }
         guard let materials = disaster.planned.materials[group] else { return }
         let wrapper = SymbolicWrapper(
             history: wraps, view: view, store: epochKeys(for: view, of: group, at: trusted), maker: .none)
@@ -92,7 +92,7 @@ extension SimulatedFederation {
         let remnants = nodes.flatMap(\.remnants).filter { $0.group == group }.map(\.contents)
         let backups = disaster.planned.backups.filter { $0.group == group }.map(\.thing)
         for source in remnants + backups where view.ledger.source(source.source) != nil {
-            for saved in source.image.keys {
+            for saved in source.keys {
                 guard let key = view.key(saved.id)?.key else { continue }
                 let living = saved.versions.filter { $0.wrapped != nil }.map { MaterialHistory.Version($0, of: saved) }
                 for version in key.versions where version.state == .destroyed {

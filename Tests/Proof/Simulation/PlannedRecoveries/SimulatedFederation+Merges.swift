@@ -45,7 +45,7 @@ extension SimulatedFederation {
     }
 
     func discard(_ source: SimulatedBackup, for job: Disaster.Job, at node: SimulatedNode) {
-        for key in source.image.keys {
+        for key in source.keys {
             disaster.planned.materials[job.group, default: MaterialHistory()].discarded
                 .formUnion(key.versions.map { MaterialHistory.Version($0, of: key) })
         }

@@ -34,7 +34,7 @@ extension SimulatedFederation {
         manageNodeAhead()
         guard let facts = collectFacts() else { return false }
         let plan = DisasterPlan(facts)
-        disaster.planned.lastPlan = plan.words
+        if facts.placements.allSatisfy({ $0.rows != nil }) || !plan.isEmpty { notePlan(plan) }
         if considerSources(of: plan) { return false }
         for step in plan.readySteps {
             let group = step.placement.flatMap(group(named:)) ?? SimulationPlan.directory
@@ -51,9 +51,16 @@ extension SimulatedFederation {
             return false
         }
         guard plan.isEmpty else { return false }
-        events.note(.planEmptied)
-        for placement in self.plan.placements { checkNothingIsOwed(in: placement.group) }
         return disaster.planned.hasFoundAll(at: now) && disaster.jobs.allSatisfy { $0.busyUntil <= now }
+    }
+
+    /// The command would end with success as soon as its plan is empty, so all must be in place at that moment.
+    private func notePlan(_ new: DisasterPlan) {
+        guard exchange(&disaster.planned.lastPlan, with: new) != new else { return }
+        record(.management, nil, "the plan has \(new.words)")
+        guard new.isEmpty, disaster.planned.orders.placement == nil else { return }
+        events.note(.planEmptied)
+        for placement in plan.placements { checkNothingIsOwed(in: placement.group) }
     }
 
     func group(named name: String) -> GroupID? { plan.placements.first { $0.name == name }?.group }
@@ -71,7 +78,6 @@ extension SimulatedFederation {
     // MARK: Steps
 
     private func take(_ step: PlanStep, for job: Disaster.Job, _ facts: DisasterFacts) {
-        record(.management, nil, about: job.group, isRoutine: true, "plan: \(step.text)")
         let named = step.node.flatMap(node(named:))
         let source = step.source.flatMap { self.source($0, of: job.group) }
         switch step {
@@ -210,7 +216,7 @@ extension SimulatedFederation {
 }
 
 extension DisasterPlan {
-    fileprivate var words: String {
+    var words: String {
         let steps = entries.map { $0.step.text + ($0.isReady ? "" : " (later)") }
         let all = steps + needs.map { "\($0)" } + waits.map { "\($0)" }
         return all.isEmpty ? "nothing" : all.joined(separator: "; ")
