@@ -25,9 +25,10 @@ class Inspection:
 
     def check_doctor(self) -> None:
         """The doctor must fail while a running node has a key or a secret that its placement does not serve."""
-        if not self.passes_doctor():
-            return
         world = self._world
+        # It would wait for a silent node, and then fail for that reason.
+        if len(world.machines.reachable) < len(world.machines.layout.nodes) or not self.passes_doctor():
+            return
         disks = world.machines.disks(world.machines.running)
         writes = [write for write in world.ledger.writes if not write.kind.revokes and write.media.intersection(disks)]
         missing = [write for write, sight in self._sights(writes).items() if sight is Sight.MISSING]

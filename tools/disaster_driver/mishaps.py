@@ -28,5 +28,8 @@ def mishap(scene: Scene, name: str) -> Mishap:
             run.kill()
         elif running := scene.machines.running:
             scene.world.strike(**{running[int(position * len(running))]: fate})
+            if not scene.machines.running:
+                # It would wait for a long time until some node answers again.
+                run.kill()
 
     return befall
