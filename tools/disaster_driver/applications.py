@@ -99,7 +99,7 @@ class Applications:
             writes = [write for write in self._unexported if write.placement == placement]
             if exports and writes:
                 node = next((node for node in nodes if node in files), nodes[-1])
-                files[node] = files.get(node) or self._export(node)
+                files[node] = files.get(node) or self.export(node)
                 for write in writes:
                     write.exports.add(files[node])
         self._unexported.clear()
@@ -113,7 +113,8 @@ class Applications:
             if replica["node"] in nodes
         }
 
-    def _export(self, node: str) -> str:
+    def export(self, node: str) -> str:
+        """Returns the name of a new file with all records of the node."""
         file = f"export{next(self._serials)}.jsonl"
         self._world.insist("audit", "export", "--node", node, "--jurisdiction", "EU", "--file", file)
         self._world.journal.note(f"{file} has the audit log of {node}")

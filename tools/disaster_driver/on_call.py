@@ -101,8 +101,10 @@ class OnCall:
         journal.counts.update(f"step {kind}" for kind in outcome.done)
         journal.counts.update(f"need {need.kind}" for need in outcome.needs)
         journal.counts.update(["failed run"] * (outcome.code == FAILED))
-        for lost in outcome.lost:
-            ledger.announce_loss(*lost)
+        # Before a base is chosen, a list of all writes would be true and tell nothing.
+        if outcome.code == DONE or {"recover", "restore"}.intersection(outcome.done):
+            for lost in outcome.lost:
+                ledger.announce_loss(*lost)
         for need in outcome.of_kind("open"):
             ledger.announce_warnings(need.placement)
 

@@ -116,7 +116,8 @@ def test_a_policy_of_the_federation_that_was_deleted_after_the_backup_stays_dele
     scene.applications.settle()
     scene.applications.back_up("eu")
     federation.claviger("federation", "policy", "delete", "former")
-    scene.applications.create_key("eu")
+    for node in "abc":
+        scene.applications.export(node)
     lose_everything(scene)
 
     scene.recover()
