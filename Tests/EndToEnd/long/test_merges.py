@@ -1,11 +1,13 @@
 """`claviger recover` merges, discards and restores the backups and remnants of a history that has lost."""
 
 import json
+from contextlib import closing
 
 import pytest
-from disasters import WEST, await_voters
+from disasters import CENTRAL, NORTH, WEST, await_voters, launch, recover, rejoin_with_stores
+from grpc_calls import PROTOS, Connection
 from restore_site import RestoreSite
-from two_histories import go_on_from_north, leave_north_behind, rotate
+from two_histories import leave_north_behind, rotate
 
 from local_federation import wait_for
 from local_federation.federation import TRUST_DOMAIN
@@ -23,14 +25,14 @@ class Site(RestoreSite):
 
     def permit(self, name, principal, actions, effect="allow", **selector):
         statement = {"id": name, "effect": effect, "principals": [principal], "actions": actions, **selector}
-        (self.folder / "policy.yaml").write_text(json.dumps({"name": name, "statements": [statement]}))
-        self.insist("policy put eu policy.yaml")
+        (self.folder / "policy.yaml").write_text(json.dumps({"statements": [statement]}))
+        self.claviger(f"policy put eu {name} policy.yaml")
 
     def put(self, name, value):
-        self.insist(f"secret put {SECRETS}/{name} value=-", stdin=value.encode())
+        self.claviger(f"secret put {SECRETS}/{name} value=-", stdin=value.encode())
 
     def get(self, name, options=""):
-        return self.insist(f"secret get {SECRETS}/{name} --field value {options}").stdout.decode()
+        return self.claviger(f"secret get {SECRETS}/{name} --field value {options}").stdout.decode()
 
     def recover(self, options="", code=0):
         result = self.claviger(f"recover eu --yes --output json {options}", check=False)
@@ -44,6 +46,15 @@ class Site(RestoreSite):
         self.lose_everything()
         self.insist(f"{self.release()} --backup {first} --yes")
         return skipped
+
+    def go_on_from_north(self):
+        self.federation.kill(WEST, CENTRAL)
+        launch(self.federation, NORTH)
+        recover(self.federation, "eu")
+
+    def bring_others_back(self):
+        rejoin_with_stores(self.federation, WEST, CENTRAL)
+        await_voters(self.federation, "eu")
 
     def await_no_remnant(self):
         wait_for(
@@ -110,7 +121,7 @@ def test_a_backup_brings_its_keys_and_secrets_and_no_right(site):
 
     # The source has another set of policies, so it may have taken access away.
     assert needs(report) == ["open"]
-    site.claviger("placement open eu --yes")
+    site.claviger("placement open eu")
     assert site.recover("--backups vault/backups")["done"] == []
 
 
@@ -121,8 +132,13 @@ def test_a_merge_needs_the_right_on_all_tenants_and_the_approvers(site):
     clerk = f"spiffe://{TRUST_DOMAIN}/operator/clerk"
     site.claviger(f"ca issue --ca .local/ca --uri {clerk} --out clerk")
     site.permit("others", clerk, ["restoreBackup"], "forbid", keys={"tenant": "globex"})
-    for options in (FROM_BACKUPS, f"--backups vault/backups --discard {source}"):
-        assert "restoreBackup" in site.refusal(f"recover eu --yes --identity clerk {options}")
+    site.permit("one", site.issue("tenant"), ["restoreBackup"], keys={"tenant": "acme"})
+    manifest = (site.folder / "vault/backups/eu/manifests" / source).read_bytes()
+    request = {"placement": "eu", "source": source, "manifest": manifest}
+    for caller in ("clerk", "tenant"):
+        with closing(Connection(site.federation, WEST, site.folder / caller, (*PROTOS, "merge_service.proto"))) as node:
+            for method in ("StartMerge", "DiscardSource"):
+                assert node.call(method, "", request).outcome == "permissionDenied", (caller, method)
     site.claviger("policy delete eu others")
 
     site.name_approvers()
@@ -158,7 +174,8 @@ def test_a_remnant_with_approvers_of_its_own_waits_for_their_signatures(site):
     site.seal("lost")
     site.put("lost", "value")
     site.name_approvers()
-    go_on_from_north(site.federation)
+    site.go_on_from_north()
+    site.bring_others_back()
 
     assert "approvals" in needs(site.recover("--request eu.request", code=3))
     site.refusal("key show eu/acme/lost")
@@ -166,7 +183,7 @@ def test_a_remnant_with_approvers_of_its_own_waits_for_their_signatures(site):
     site.claviger("approval sign eu.request --key dora.key --out dora.approval --yes")
     report = site.recover("--approval dora.approval", code=3)
     assert [row["kind"] for row in report["merges"][0]["listed"]] == ["approver"] and needs(report) == ["open"]
-    site.claviger("placement open eu --yes")
+    site.claviger("placement open eu")
     site.expect_opens("lost")
     assert site.get("lost") == "value"
     site.await_no_remnant()
@@ -176,13 +193,11 @@ def test_open_rows_give_way_to_a_remnant_and_are_merged_afterwards(site):
     leave_north_behind(site.federation, "eu/acme/orders")
     site.insist("key create eu/acme/taken")
     site.seal("taken", "theirs")
-    go_on_from_north(site.federation)
+    site.go_on_from_north()
     site.insist("key create eu/acme/taken")
     site.seal("taken", "ours")
     site.create("only-ours")
-    for node in ("eu-west", "eu-central"):
-        site.insist(f"node rejoin {node} --keep-stores --yes")
-    await_voters(site.federation, "eu")
+    site.bring_others_back()
 
     def planned():
         steps = json.loads(site.claviger("recover eu --dry-run --output json", check=False).stdout)["steps"]

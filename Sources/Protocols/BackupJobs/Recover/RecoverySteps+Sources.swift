@@ -23,7 +23,9 @@ extension RecoverySteps {
     func discard(_ source: SourceName, of placement: String, isRehearsal: Bool) async throws -> StepResult {
         let isAtHand = facts(of: placement)?.sources.contains { $0.name == source && $0.state != .broken } == true
         let report: MergeReport
-        if isAtHand {
+        if isAtHand, isRehearsal, let listing = try await listing(of: source, in: placement) {
+            report = listing
+        } else if isAtHand {
             report = try await atHolder(of: placement, for: source) { transfer, files in
                 try await transfer.discard(source, files: files, isRehearsal: isRehearsal)
             }
@@ -34,6 +36,18 @@ extension RecoverySteps {
             }
         }
         return StepResult(details: isRehearsal ? report.text : "")
+    }
+
+    /// What a discard gives up, from the first holder that can open the source. Nil if none can.
+    private func listing(of source: SourceName, in placement: String) async throws -> MergeReport? {
+        try await withFiles(of: source, in: placement) { files in
+            for node in try holders(of: placement, for: source) {
+                let report = try await transfer(to: node, of: placement).discard(
+                    source, files: files, isRehearsal: true)
+                if report.unreadable == nil { return report }
+            }
+            return nil
+        }
     }
 
     func restore(_ placement: String, from source: SourceName, replaces: Bool, isRehearsal: Bool) async throws
