@@ -6,7 +6,6 @@ import pytest
 from abandoned_histories import bring_back, grow_back, put_first_disk_back, recover_from_west, restart_north
 from disasters import (
     CENTRAL,
-    KEY,
     NORTH,
     SPARE,
     WEST,
@@ -59,6 +58,8 @@ def forget_a_placement(federation, tmp_path):
     """Leaves eu-north with the only replica of the placement pay. Returns what it logs of that at a start."""
     grow_back(federation, tmp_path)
     add_placement(federation, "pay")
+    federation.allow(placement="pay", tenant="acme", actions=["use", "manage", "read"])
+    insist(federation, "key", "create", "pay/acme/card", *at(federation, NORTH))
     [group] = [row["group"] for row in federation.json("cluster", "status")["groups"] if row["name"] == "pay"]
     put_first_disk_back(federation, tmp_path)
     recover_from_west(federation, NORTH, CENTRAL)
@@ -84,19 +85,14 @@ def test_a_new_placement_works_beside_the_kept_replica_of_a_forgotten_one(federa
 
 
 @pytest.mark.usefixtures("ciphertext")
-def test_a_forgotten_replica_outlasts_changes_of_a_new_placement_with_its_name(federation, tmp_path):
-    kept = forget_a_placement(federation, tmp_path)
-    add_placement(federation, "pay", "--wait", "5", check=False)
-    wait_for("the replica is kept", lambda: "keeps a replica of pay" in log_of(federation, NORTH))
+def test_a_forgotten_replica_is_restored_into_a_new_placement_with_its_name(federation, tmp_path):
+    forget_a_placement(federation, tmp_path)
 
-    federation.kill(NORTH)
-    rejoin_with_stores(federation, NORTH)
-    insist(federation, "encrypt", KEY, *at(federation, NORTH), stdin=b"back")
-    await_voters(federation, "eu")
+    add_placement(federation, "pay")
 
-    log = restart_north(federation)
-    wait_for("it is still kept", lambda: "keeps a replica of pay" in log())
-    assert kept in log()
+    wait_for("the replica is a remnant", lambda: list(data_of(federation, NORTH).glob("remnants/pay/*/manifest")))
+    federation.claviger("recover", "--yes")
+    assert "card" in insist(federation, "key", "list", "pay/acme", *at(federation, NORTH)).text
 
 
 def forget_a_move_to_the_spare_node(four, tmp_path):

@@ -1,9 +1,11 @@
 """A holder keeps a later history of a placement than the one that the other holders serve."""
 
+import pytest
 from disasters import (
     CENTRAL,
     LEARNERS,
     NORTH,
+    US,
     WEST,
     at,
     await_fence,
@@ -14,13 +16,32 @@ from disasters import (
     log_of,
     lose,
     recover,
+    start_with_learners,
 )
+from releases import released
 
 from local_federation import wait_for
 
 
+@pytest.fixture
+def unmarked(new_federation, programs, tmp_path):
+    """Today's nodes at the feature level of 0.3, where nothing can merge a remnant."""
+
+    def start(topology):
+        federation = new_federation()
+        federation.programs = released("0.3")
+        federation.up(topology)
+        return federation
+
+    six = start_with_learners(start, tmp_path, US)
+    six.kill(WEST, CENTRAL, NORTH, *LEARNERS)
+    six.programs = programs
+    six.start(WEST, CENTRAL, NORTH, *LEARNERS)
+    return six
+
+
 def divide(six):
-    """Lets the first learner keep a later history than the others serve. Returns ciphertexts of two keys."""
+    """Leaves the first learner fenced, with a later history than the others serve. Returns ciphertexts of two keys."""
     six.allow(placement="us", tenant="acme", actions=["use", "manage"])
     insist(six, "key", "create", "us/acme/old")
     ahead, *behind = LEARNERS
@@ -37,17 +58,35 @@ def divide(six):
     insist(six, "key", "rotate", "us/acme/old")
     launch(six, ahead)
     await_fence(six, ahead)
+    return old[0], late
+
+
+def keep_later_history(six):
+    ciphertexts = divide(six)
+    ahead = LEARNERS[0]
     wait_for("the doctor says so", lambda: f"{ahead} has a later history" in six.claviger("doctor", check=False).text)
 
     insist(six, "node", "rejoin", ahead, "--keep-stores", *at(six, NORTH))
 
     wait_for("the node keeps its replica", lambda: "keeps a later history of us" in log_of(six, ahead))
     await_refusal(six, f"{ahead} keeps a later history", "placement", "recover", "us", "--dry-run")
-    return old[0], late
+    return ciphertexts
 
 
-def test_a_later_history_is_continued_and_the_holders_that_missed_it_are_fenced(six):
+def test_a_later_history_is_merged(six):
     old, late = divide(six)
+    launch(six, WEST, CENTRAL)
+
+    six.claviger("recover", "--yes")
+
+    assert insist(six, "decrypt", stdin=late).stdout == b"late"
+    await_refusal(six, "disabled", "decrypt", stdin=old)
+    await_voters(six, "us")
+
+
+def test_a_later_history_is_continued_and_the_holders_that_missed_it_are_fenced(unmarked):
+    six = unmarked
+    old, late = keep_later_history(six)
     _, *behind = LEARNERS
     six.kill(*behind)
 
@@ -63,8 +102,9 @@ def test_a_later_history_is_continued_and_the_holders_that_missed_it_are_fenced(
     await_voters(six, "us")
 
 
-def test_a_holder_of_the_earlier_history_that_runs_on_gets_no_vote(six):
-    divide(six)
+def test_a_holder_of_the_earlier_history_that_runs_on_gets_no_vote(unmarked):
+    six = unmarked
+    keep_later_history(six)
     ahead, running, stopped = LEARNERS
     # A replica halts only if its log is the longer one.
     for number in range(12):
@@ -83,8 +123,9 @@ def test_a_holder_of_the_earlier_history_that_runs_on_gets_no_vote(six):
     await_voters(six, "us")
 
 
-def test_a_later_history_is_given_up_with_its_disk(six):
-    old, _ = divide(six)
+def test_a_later_history_is_given_up_with_its_disk(unmarked):
+    six = unmarked
+    old, _ = keep_later_history(six)
     ahead = LEARNERS[0]
 
     lose(six, ahead)

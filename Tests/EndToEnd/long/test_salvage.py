@@ -107,6 +107,7 @@ def test_a_salvaged_disk_is_restored_after_all_others_are_lost(federation):
     launch(federation, CENTRAL, NORTH)
 
     assert salvage(federation, WEST, disk)[0] == 0
+    site.claviger("topology apply topology.yaml")
     site.claviger("recover --original-is-lost --yes")
 
     site.expect_opens("orders", "--identity app")
