@@ -34,7 +34,7 @@ def go_back_in_time(site, later_keys):
 def await_divergence(site):
     def find():
         findings = json.loads(site.claviger("doctor --output json", check=False).stdout)["findings"]
-        return [row for row in findings if "different histories" in row.get("advice", "")]
+        return [row for row in findings if row["check"] == "node" and "stopped here" in row["text"]]
 
     return wait_for("the doctor finds a replica that has diverged", find)
 

@@ -1,5 +1,6 @@
 import Backup
 import Cluster
+import FederationOperations
 import KeyCrypto
 import KeyModel
 import KeyReplication
@@ -16,6 +17,10 @@ extension Operations {
         /// Has the first node write a remnant of its running replica.
         private func keep(in federation: Federation) async throws -> SourceName {
             let node = federation.nodes[0]
+            _ = try await node.directoryController.propose(.raiseFeatureLevel(FeatureLevel.markedHistories))
+            try await eventually("the placement has marks") {
+                federation.holders.allSatisfy { $0.runtime?.view.featureLevel == FeatureLevel.markedHistories }
+            }
             try await node.remnants.keep(GroupID(2), of: federation.eu)
             return SourceName(remnant: try #require(try node.remnants.reports().first).name.id, at: node.name)
         }
