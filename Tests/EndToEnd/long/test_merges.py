@@ -144,7 +144,7 @@ def test_a_merge_needs_the_right_on_all_tenants_and_the_approvers(site):
     site.name_approvers()
     assert "approvals" in needs(site.recover(FROM_BACKUPS, code=3))
     site.refusal("key show eu/acme/lost")
-    assert site.json("approval list eu")[0]["summary"] == f"merge backup {source}"
+    assert site.json("approval list eu")[0]["change"] == f"merge backup {source}"
     site.approve()
     site.recover(FROM_BACKUPS)
     site.expect_opens("lost")
@@ -179,7 +179,7 @@ def test_a_remnant_with_approvers_of_its_own_waits_for_their_signatures(site):
 
     assert "approvals" in needs(site.recover("--request eu.request", code=3))
     site.refusal("key show eu/acme/lost")
-    assert "change: merge remnant " in (site.folder / "eu.request").read_text()
+    assert "and merge remnant " in (site.folder / "eu.request").read_text()
     site.claviger("approval sign eu.request --key dora.key --out dora.approval --yes")
     report = site.recover("--approval dora.approval", code=3)
     assert [row["kind"] for row in report["merges"][0]["listed"]] == ["approver"] and needs(report) == ["open"]

@@ -20,13 +20,14 @@ package struct RemnantConsent: Hashable, Sendable {
         verifier: any ApprovalVerifier = P256ApprovalVerifier()
     ) {
         guard !approvers.isSatisfied(by: present) else { return nil }
+        // `claviger approval sign` of every release signs only a change that begins with "recover".
         request = """
             claviger approval request v1
             cluster: \(Hexadecimal.encode(approvers.cluster)), group \(approvers.group)
             placement: \(placement)
             approvers: version \(approvers.version), \(approvers.required) of \(approvers.members.count)
             requester: \(requester)
-            change: \(purpose.rawValue) \(remnant.name.phrase)
+            change: recover the placement, and \(purpose.rawValue) \(remnant.name.phrase)
               its manifest has the SHA-256 \(Hexadecimal.encode(remnant.digest))
               the placement now has other approvers, or none
 
