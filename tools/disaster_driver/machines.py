@@ -16,6 +16,8 @@ from local_federation.nodes import running_pid
 from local_federation.odd_hosts import OddHosts
 from local_federation.ports import HOST, listens
 
+_EXEC_SECONDS = 10
+
 
 @dataclass(frozen=True)
 class Disk:
@@ -86,8 +88,8 @@ class Machines:
         said = self._federation.claviger("local", "start", *stopped, *options, check=False).stderr
 
         def is_listening(node: str) -> bool:
-            if node not in self.running:
-                raise RunError(f"{node} does not start:\n{said}")
+            # A process has no command line for a moment while it changes its program.
+            wait_for(f"{node} runs, after this:\n{said}", lambda: node in self.running, seconds=_EXEC_SECONDS)
             return node in self.hidden or listens(self.port(node, "apiPort"))
 
         wait_for(f"{disks} listen", lambda: all(map(is_listening, stopped)))

@@ -71,7 +71,7 @@ def test_a_fenced_node_of_0_3_is_upgraded_before_it_gives_its_keys_up(old_scene)
 
 
 @pytest.mark.parametrize("version", CIPHERTEXTS)
-@pytest.mark.parametrize("is_upgraded", [False, True], ids=["at its level", "at today's level"])
+@pytest.mark.parametrize("is_upgraded", [False, True], ids=["at the level of 0.3", "at today's level"])
 def test_the_stored_backup_of_a_release_is_restored(new_federation, programs, version, is_upgraded):
     federation = new_federation()
     (archive,) = (ROOT / "Tests/Fixtures/released" / FOLDERS[version]).iterdir()
@@ -79,7 +79,7 @@ def test_the_stored_backup_of_a_release_is_restored(new_federation, programs, ve
         stored.extractall(federation.folder)
     fixture = federation.folder / "fixture"
     shutil.copytree(fixture / "fed/ca", federation.directory / "ca")
-    federation.programs = programs if is_upgraded else released(version)
+    federation.programs = programs if is_upgraded else released("0.3")
     federation.up(fixture / "topology.yaml")
     if not is_upgraded:
         restart(federation, programs)
@@ -94,7 +94,7 @@ def test_the_stored_backup_of_a_release_is_restored(new_federation, programs, ve
 
     assert outcome.code == DONE and "restore" in outcome.done, outcome.story
     if not is_upgraded:
-        restart(federation, released(version))
+        restart(federation, released("0.3"))
         wait_for("all nodes serve again", lambda: is_healthy(federation))
     name = CIPHERTEXTS[version]
     assert insist(federation, "decrypt", stdin=(fixture / f"ct/{name}.clv").read_bytes()).text == f"plain text {name}\n"
