@@ -150,8 +150,9 @@ struct DiskSalvage {
         if keyring.isOpen, (try? NodeKeys(directory: seals.directory, seal: keyring)) != nil { return keyring }
         let problems = keyring.status.compactMap { seal in seal.proof.problem.map { "seal \(seal.name): \($0)" } }
         keyring.close()
+        let causes = problems.isEmpty ? "" : " (\(problems.joined(separator: "; ")))"
         throw NodeFailure(
-            "no seal of this node opens its secrets\(problems.isEmpty ? "" : " (\(problems.joined(separator: "; ")))"): "
+            "no seal of this node opens its secrets\(causes): "
                 + "give this node the passphrase, the HSM or the key service that sealed that disk")
     }
 

@@ -80,15 +80,16 @@ extension Node {
         ]
     }
 
-    static func federationHandler(
+    static func federationHandlers(
         _ settings: NodeSettings, federation: FederationService, runner: CallRunner, certificateEnd: CertificateEnd,
         reporter: HealthReporter, remnants: RemnantKeeper
-    ) -> any NativeHandler {
-        FederationHandler(
+    ) -> [any NativeHandler] {
+        let handler = FederationHandler(
             federation: federation, version: version, startedAt: wallClock(), isDraining: { runner.isDraining },
             certificateEnds: { certificateEnd.milliseconds }, host: { hostState(settings, federation.core.cluster) },
             health: { reporter.report(for: $0, under: $1, groups: $2) },
             remnants: { await Claviger_V1_RemnantStatus.all(of: remnants) })
+        return [handler]
     }
 
     /// The handlers behind the runner, with Encrypt and Decrypt, and the health check.

@@ -101,10 +101,9 @@ final class Node: Sendable {
         handlers += auditing.handlers + compliance.handlers + Self.leaseHandlers(settings, core: core)
         handlers += [drills.handler, CertificateHandler(federation: federation, admission: admission)]
         handlers += Self.callerHandlers(settings, core: core, admission: admission)
-        handlers.append(
-            Self.federationHandler(
-                settings, federation: federation, runner: runner, certificateEnd: certificateEnd, reporter: reporter,
-                remnants: controllers.remnants))
+        handlers += Self.federationHandlers(
+            settings, federation: federation, runner: runner, certificateEnd: certificateEnd, reporter: reporter,
+            remnants: controllers.remnants)
         partners = PartnerAdmission(trustDomain: expected.trustDomain, core: core)
         server = Self.server(
             of: Self.services(handlers, crypto: keys.crypto, core: core, runner: runner, reporter: reporter), settings,

@@ -28,7 +28,7 @@ extension FederationService {
     }
 
     /// Readmits a node: fences the old incarnation and puts the next one into every group of the old. It comes with
-    /// an empty disk or, with `keepingStores`, with the disk on which it was fenced. `disk` is the node's own word on that.
+    /// an empty disk or, with `keepingStores`, with the disk on which it was fenced. `disk` is its own word on that.
     package func rejoin(
         _ name: String, keepingStores: Bool = false, on disk: FencedDisk? = nil, in context: RequestContext
     ) async throws(KMSError) -> String {

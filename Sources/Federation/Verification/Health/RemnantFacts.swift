@@ -37,8 +37,8 @@ extension Diagnosis {
             case .notCompared:
                 (
                     .failure, "that no holder has compared with the placement yet",
-                    "keep this disk, and run 'claviger recover'. The comparison needs a quorum of \(name), and a holder "
-                        + "of this version"
+                    "keep this disk, and run 'claviger recover'. The comparison needs a quorum of \(name), and a "
+                        + "holder of this version"
                 )
             case .unreadable:
                 (

@@ -118,8 +118,8 @@ enum TurnoverCommands {
 
         @Option(
             help: ArgumentHelp(
-                "The incarnation that identifies the node's disk, as `placement epochs` shows it, or `remnants` for the "
-                    + "node's remnants. (default: 1)", valueName: "n"),
+                "The incarnation that identifies the node's disk, as `placement epochs` shows it, or `remnants` for "
+                    + "the node's remnants. (default: 1)", valueName: "n"),
             transform: { text in
                 guard let number = WipeRow.incarnation(text) else {
                     throw ValidationError("give a number or `remnants`")

@@ -35,8 +35,8 @@ extension PlacementController {
         return .soon
     }
 
-    /// For a replica that the directory has forgotten, with its placement or as a holder. Once the directory's own group
-    /// has a leader, the replica's keys come back by a merge or a restore, and no longer by an adoption.
+    /// For a replica that the directory has forgotten, with its placement or as a holder. Once the directory's own
+    /// group has a leader, the replica's keys come back by a merge or a restore, and no longer by an adoption.
     func makeRemnant(of forgotten: PlacementRuntime, for group: DirectoryGroup) async throws(KMSError) -> NextPass {
         guard forgotten.name == group.placement, let rule = forgotten.view.placement?.placement,
             core.directory.state.canMergeRemnant(under: rule, in: core.region),
