@@ -154,7 +154,10 @@ class Site(VaultSite):
 
 @pytest.fixture(scope="module")
 def site(programs, request, tmp_path_factory) -> Site:
-    return Site(start(programs, three_nodes(tmp_path_factory.mktemp("merged")), request))
+    topology = three_nodes(tmp_path_factory.mktemp("merged"))
+    # The first rotation waits this long for the node that is down.
+    topology.write_text(topology.read_text().replace("maxStaleness: 60s", "maxStaleness: 20s"))
+    return Site(start(programs, topology, request))
 
 
 @pytest.fixture
