@@ -180,7 +180,7 @@ def test_a_key_shows_what_a_version_was_made_as(site):
 def test_the_native_api_opens_both(site):
     for side, version in site.sides:
         assert site.decrypt(side, "orders") == version
-        assert site.decrypt(side, "orders", context=[{"key": "a", "value": "b"}]) == "ciphertextRejected"
+        assert site.decrypt(side, "orders", context=[{"name": "a", "value": "b"}]) == "ciphertextRejected"
         assert site.claviger("decrypt", stdin=side.stream).stdout == TEXT
         assert site.claviger("decrypt", stdin=side.data_key.ciphertext).stdout == side.data_key.plaintext
         moved = site.claviger(f"reencrypt {SCOPE}/last", stdin=side.sealed["orders"]).stdout
@@ -298,7 +298,7 @@ def test_usage_and_audit_name_the_version_that_matched_and_a_receipt_covers_one(
     key = f"{SCOPE}/ended"
     assert site.decrypt(site.lost, "ended") == 3
     assert 3 in [caller.version for caller in site.call("GetKeyUsage", name=key).reply.callers]
-    records = search(site.federation, "eu", "--key", key, "--action", "decrypt")
+    records = search(site.federation, "eu", "--tenant", "acme", "--key", "ended", "--action", "decrypt")
     assert [record["keyVersion"] for record in records] == [3]
 
     rotate(site.federation, key)
