@@ -13,7 +13,7 @@ EXPORT = f"audit export eu --node {WEST} --jurisdiction EU"
 
 def revoking(site: RestoreSite, *subjects: str) -> str:
     """Writes an export in which the subjects are revoked. Returns the option that names it."""
-    record = {**site.records()[-1], "placement": "", "action": "manageNodes"}
+    record = {**site.records()[-1], "placement": "", "action": "manageNodes", "mark": None, "redo": None}
     site.write_records("revoked.jsonl", [{**record, "effect": f"revoke {subject}"} for subject in subjects])
     return "--audit revoked.jsonl"
 
