@@ -199,7 +199,7 @@ def test_a_later_backup_of_another_branch_does_not_replace_the_survivor(site):
     site.expect_opens("late")
 
 
-def test_a_secret_that_the_backup_has_deleted_keeps_no_remnant_of_the_survivor(site):
+def test_a_replaced_survivor_is_merged_without_the_secret_that_the_backup_has_destroyed(site):
     site.federation.kill(NORTH)
     site.insist("secret destroy eu/acme/secret/payroll --all --yes")
     site.back_up()
@@ -212,6 +212,9 @@ def test_a_secret_that_the_backup_has_deleted_keeps_no_remnant_of_the_survivor(s
 
     site.claviger(f"{site.release(NORTH)} --replace --yes")
 
-    assert list(data_of(site.federation, NORTH).glob("remnants/eu/*"))
+    # The recovery has written to the survivor, so the backup does not contain it.
+    assert await_finding(site, "with 1 secret version that the placement lacks")["subject"] == NORTH
+    site.claviger("recover --yes")
     await_no_remnant(site)
+    site.refusal("secret get eu/acme/secret/payroll")
     site.expect_opens("orders")
