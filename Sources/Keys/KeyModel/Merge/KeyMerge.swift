@@ -107,7 +107,7 @@ package struct KeyMerge: Sendable {
         guard key.hasRoomForPublications else { return .tooManyPartners }
         guard !missing.isEmpty else { return nil }
         guard key.versions.count + missing.count <= Key.maximumVersions else { return .tooManyVersions }
-        return key.pendingVersion == nil ? nil : .rotationPending
+        return key.canFinishRotation ? .rotationPending : nil
     }
 
     private func hasNewsOfKey(under tenant: Tenant?) -> Bool {
@@ -151,6 +151,16 @@ extension KeyName {
 }
 
 extension Key {
+    /// A disabled key activates no version, so a merge that waited for it would never end.
+    var canFinishRotation: Bool { pendingVersion != nil && isEnabled }
+
+    /// The pending version goes on opening what another history may have protected with it.
+    mutating func callOffRotation(now: Int64) {
+        guard let place = pendingVersion.flatMap({ position(of: $0.number) }) else { return }
+        versions[place].state = .deactivated
+        versions[place].deactivatedAt = now
+    }
+
     /// Whether both rows can come from one creation. A deletion or an earlier merge may have changed the name.
     func isSameKey(as saved: Key) -> Bool {
         id == saved.id && tenant == saved.tenant && specification == saved.specification && origin == nil

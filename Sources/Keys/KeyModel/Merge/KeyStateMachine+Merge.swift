@@ -48,7 +48,8 @@ extension KeyStateMachine {
         if takesPrimary { key.primary = part.primary }
         for version in part.versions {
             guard let own = key.version(version.number) else {
-                guard present?.pendingVersion == nil else { throw Refusal(.mergeOvertaken, .key(part.name)) }
+                guard present?.canFinishRotation != true else { throw Refusal(.mergeOvertaken, .key(part.name)) }
+                key.callOffRotation(now: now)
                 try append(version, to: &key, now: now, in: &table)
                 continue
             }

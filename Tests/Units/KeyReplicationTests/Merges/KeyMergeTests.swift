@@ -154,6 +154,16 @@ struct KeyMergeTests {
         #expect(try group.merge(saved).outline == ["added [3]", "renumbered [2]"])
     }
 
+    @Test func `the rotation of a disabled key is called off, because it would never finish`() throws {
+        let group = try Group.merging(into: [.key(Group.key(of: [11]))])
+        let rotation = KeyCommand.Body.rotateKey(
+            Group.name, expected: 1, wrapped: ReplicaFixture.wrap(.tenantKey(.first)))
+        try group.accept([rotation, .disableKey(Group.name)])
+        #expect(try group.merge(Group.key(of: [11, 12, 13])).outline == ["added [3]", "renumbered [2]"])
+        #expect(group.states == [.active, .deactivated, .deactivated, .deactivated])
+        #expect(group.key?.isEnabled == false && group.key?.primary == .first)
+    }
+
     @Test(arguments: [1, 2])
     func `versions stay in the source if the key would have more than a thousand`(further: UInt16) throws {
         let group = try Group.merging(into: [.key(Group.key(of: Array(1...999)))])
