@@ -108,7 +108,7 @@ struct AuditEvidenceTests {
         #expect(Array(batches.joined()) == writes && batches.count < 10)
         for batch in batches {
             let redo = Redo(steps: batch.flatMap(\.steps), narrows: true)
-            #expect(redo.fitted == redo)
+            #expect(redo.fitted() == redo)
         }
     }
 }

@@ -3,16 +3,20 @@ package struct ChangeMark: Hashable, Sendable {
     /// The mark of a command that has not moved the end of its trail: a refusal, a repetition or housekeeping.
     package static let unwritten = ChangeMark(at: nil, .harmless)
 
+    /// The most bytes of both texts. The field `door` of a record also has the protocol and a trace.
+    package static let longestTexts = 955
+
     /// Nil unless the change is a write that a history can lose.
     package let place: TrailPlace?
     /// The root of the directory's trail, for a write of the directory. Nil for a write of a placement.
     package let directory: MarkID?
-    package let redo: Redo
+    package private(set) var redo: Redo
 
     package init(at place: TrailPlace?, inDirectory root: MarkID? = nil, _ redo: Redo) {
         self.place = place
         directory = root
-        self.redo = redo.fitted
+        self.redo = redo
+        if !redo.isHarmless { self.redo = redo.fitted(into: Self.longestTexts - placeText.utf8.count) }
     }
 
     /// The place, or `-` for none. That of a write of the directory has `ROOT/` before it.
@@ -21,7 +25,7 @@ package struct ChangeMark: Hashable, Sendable {
     /// Nil unless `placeText` and `Redo.text` can have made the texts.
     package init?(placeText: String, redoText: String) {
         let parts = placeText.split(separator: "/").map(String.init)
-        guard redoText.utf8.count <= Redo.longestText, let redo = Redo(text: redoText) else { return nil }
+        guard redoText.utf8.count <= Self.longestTexts, let redo = Redo(text: redoText) else { return nil }
         place = parts.last.flatMap(TrailPlace.init(text:))
         directory = parts.count == 2 ? MarkID(hexadecimal: parts[0]) : nil
         self.redo = redo

@@ -68,8 +68,8 @@ package struct Redo: Hashable, Sendable {
 
 /// The one text of a redo, which audit records store. It is a list of items with commas between them.
 extension Redo {
-    /// The most bytes of the text. The field `door` of a record also needs room for a place and a trace.
-    package static let longestText = 800
+    /// A text of this many bytes fits into a record, whatever its place is.
+    package static let assuredRoom = 800
 
     /// The items are `narrows`, `routine`, `policy NAME`, `cancel KEYID VERSION` and the steps, or `harmless` alone.
     /// A step that differs from the one before it only in its version is `VERSION DATE`.
@@ -103,7 +103,7 @@ extension Redo {
             narrows = true
         } else if item == "routine" {
             isRoutine = true
-        } else if words.count == 2, words[0] == "policy", NameRules.isPrintable(words[1], 1...Self.longestText) {
+        } else if words.count == 2, words[0] == "policy", NameRules.isPrintable(words[1], 1...Self.assuredRoom) {
             policies.append(words[1])
         } else if words.count == 3, words[0] == "cancel", let key = KeyID(hexadecimal: words[1]),
             let number = UInt32(words[2])
@@ -119,14 +119,14 @@ extension Redo {
         return true
     }
 
-    /// The redo as a record can hold it. If a step is left out, it narrows.
-    package var fitted: Redo {
+    /// The redo with a text of at most `room` bytes. If a step is left out, it narrows.
+    package func fitted(into room: Int = assuredRoom) -> Redo {
         guard !isHarmless else { return self }
         var fitted = self
         // No step has a shorter text than this allows for.
-        fitted.steps = steps.prefix(Self.longestText / 4).filter { RedoStep(text: $0.text) == $0 }
+        fitted.steps = steps.prefix(room / 4).filter { RedoStep(text: $0.text) == $0 }
         fitted.narrows = narrows || fitted.steps.count < steps.count
-        while fitted.text.utf8.count > Self.longestText {
+        while fitted.text.utf8.count > room {
             fitted.narrows = true
             if fitted.steps.popLast() == nil { fitted.policies.removeLast() }
         }

@@ -27,7 +27,7 @@ extension FailoverClient {
             let text = write.steps.reduce(0) { $0 + $1.text.utf8.count + 1 }
             if write.size > room.bytes || text > room.text {
                 batches.append([])
-                room = (redoBytes, Redo.longestText - "narrows".utf8.count)
+                room = (redoBytes, Redo.assuredRoom - "narrows".utf8.count)
             }
             batches[batches.count - 1].append(write)
             room = (room.bytes - write.size, room.text - text)

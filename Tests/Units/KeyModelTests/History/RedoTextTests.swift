@@ -40,16 +40,25 @@ struct RedoTextTests {
 
     @Test func `steps that do not fit narrow`() {
         let few = Redo(steps: (1...32).map { Self.schedule($0) })
-        #expect(few.fitted == few)
+        #expect(few.fitted() == few)
         let many = Redo(steps: (1...1000).map { Self.schedule($0) })
         let fitted = ChangeMark(at: Self.place, many).redo
         #expect(fitted.narrows && fitted.steps.count > 32 && many.steps.starts(with: fitted.steps))
-        #expect(fitted.text.utf8.count <= Redo.longestText)
+        #expect((Self.place.text + fitted.text).utf8.count <= ChangeMark.longestTexts)
+    }
+
+    @Test func `the destruction of a secret with the longest name fits`() throws {
+        let tenant = try TenantName(String(repeating: "t", count: 32))
+        let id = ResourceID(secret: String(repeating: "é", count: ResourceLimits.nameBytes / 2), of: tenant)
+        let versions = VersionSet(Array(stride(from: UInt64(1), to: 200, by: 2))).split(textBytes: 88)[0]
+        let period: ClosedRange<Int64> = 1_700_000_000_000...1_800_000_000_000
+        let redo = Redo(steps: [RedoStep(.destroySecret(id, Self.key, versions, writtenIn: period))])
+        #expect(ChangeMark(at: TrailPlace(mark: Self.key, number: 1000, index: 1 << 40), redo).redo == redo)
     }
 
     @Test func `a step that cannot be read back narrows`() {
         let export = KeyExport(exportedAt: 1, requester: "a,b", recipient: Array(repeating: 1, count: 32), approval: [])
-        #expect(Redo(steps: [RedoStep(.recordExport(Self.key, .first, export))]).fitted == .narrowing)
+        #expect(Redo(steps: [RedoStep(.recordExport(Self.key, .first, export))]).fitted() == .narrowing)
     }
 
     @Test func `a mark is read back from its texts`() {
