@@ -139,7 +139,8 @@ def test_a_merge_needs_the_right_on_all_tenants_and_the_approvers(site):
         with closing(Connection(site.federation, WEST, site.folder / caller, (*PROTOS, "merge_service.proto"))) as node:
             for method in ("StartMerge", "DiscardSource"):
                 assert node.call(method, "", request).outcome == "permissionDenied", (caller, method)
-    site.claviger("policy delete eu others")
+    for policy in ("others", "one"):
+        site.claviger(f"policy delete eu {policy}")
 
     site.name_approvers()
     assert "approvals" in needs(site.recover(FROM_BACKUPS, code=3))
