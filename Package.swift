@@ -509,7 +509,7 @@ let package = Package(
         .executableTarget(
             name: "claviger",
             dependencies: [
-                "RecoveryPlanning",
+                "HistoryMessages", "RecoveryPlanning",
                 "Administration", "AuditExport", "BackupJobs", "ConsoleServer", "PKCS11Daemon", "CacheSidecar",
                 "KubernetesSetup", "KubernetesKMS", "KubernetesRewrite", "KubernetesStorage",
                 "Bytes", "Addressing", "Files", "Transport", "UnaryGRPC", "ClientAPI", "ProgramSupport", "Topology",

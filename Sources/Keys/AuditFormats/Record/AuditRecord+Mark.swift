@@ -1,7 +1,7 @@
 package import KeyModel
 
-/// A record stores its mark in the field `door`, between the protocol and the trace, as ` @PLACE REDO`. So the exporters
-/// and verifiers of every release read a record that has a mark.
+/// A record stores its mark in the field `door`, between the protocol and the trace, as ` @PLACE REDO`. So the
+/// exporters and verifiers of every release read a record that has a mark.
 extension ChangeMark {
     var storedText: String { " @\(placeText) \(redo.text)" }
 

@@ -21,7 +21,7 @@ extension Trail {
     /// The writes of a backup's directory as entries of a ledger. There are none if the present directory has the same
     /// root: a restore leaves its policies alone, so its own trail tells what it has.
     ///
-    /// Nothing of a directory is ever merged. So `mergedThrough` of its root counts the marks that the trail has dropped.
+    /// Nothing of a directory is ever merged. So `mergedThrough` of its root counts the dropped marks.
     package func branches(beside present: Trail) -> [Branch] {
         guard let root, root != present.root else { return [] }
         var older = Branch(mark: root)

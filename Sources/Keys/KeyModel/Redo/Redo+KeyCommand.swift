@@ -180,7 +180,7 @@ struct WrittenChange {
         (key?.id ?? header.expectedKey).map { Redo(steps: [RedoStep(change($0))]) } ?? .narrowing
     }
 
-    /// Without its cancellation a version is destroyed at its deadline. A warning holds the placement, and so its timers.
+    /// Without its cancellation a version is destroyed at its deadline. A hold stops that timer.
     private func cancelling(_ number: KeyVersionNumber?, _ rest: Redo) -> Redo {
         var redo = rest
         redo.narrows = true

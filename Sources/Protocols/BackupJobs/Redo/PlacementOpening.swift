@@ -94,7 +94,7 @@ package struct PlacementOpening {
         return outcome
     }
 
-    /// Returns the state afterwards. Only a closed placement knows the origin by which records without a mark are judged.
+    /// Returns the state afterwards. Records without a mark need the origin, which only a closed placement has.
     private func repeatAll(
         from start: Claviger_V1_RestoreState, beside history: KnownHistory?, noting outcome: inout Outcome
     ) async throws -> Claviger_V1_RestoreState {
