@@ -85,6 +85,8 @@ package struct DisasterFacts: Hashable, Sendable {
         /// The nodes that the directory assigns as voters, and those without a vote.
         package var holders: [String] = []
         package var nonVoters: [String] = []
+        /// How many voters its rule asks for.
+        package var fullVoterCount = 0
         /// Former holders that may still have their replicas.
         package var unwiped: [String] = []
         /// A node whose replica has the placement, or a move of it, that the directory has forgotten.

@@ -106,12 +106,10 @@ extension DisasterPlan {
             return add(.upgrade(placement.name, absent: facts.nodes(.silent)))
         }
         // A working group takes a restore only with all its voters, who get their votes together.
-        let missing =
-            placement.group.hasMajority ? placement.holders.filter { !placement.group.voters.contains($0) } : []
+        let isShort = placement.group.hasMajority && placement.group.voters.count < placement.fullVoterCount
         let step = PlanStep.restore(placement.name, from: name, replaces: replaces)
-        guard add(step, isReady: isReady && missing.isEmpty, facts), isReady else { return }
-        guard missing.allSatisfy({ facts.node($0)?.takesPart == true }) else { return }
-        for node in missing where !waits.contains(.joining(node: node)) { add(.joining(node: node), facts) }
+        guard add(step, isReady: isReady && !isShort, facts), isReady, isShort else { return }
+        if facts.nodes(.silent).isEmpty { add(.voters(of: placement.name), facts) }
     }
 
     // MARK: Sources

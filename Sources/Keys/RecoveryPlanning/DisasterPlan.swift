@@ -112,9 +112,7 @@ package struct DisasterPlan: Hashable, Sendable {
         let replacements = facts.orders.replacements.filter { facts.node($0.key) != nil }
         if !replacements.isEmpty { add(.replaceNodes(replacements), isReady: isReady, facts) }
         for node in facts.nodes(.silent) where replacements[node] == nil {
-            let blocked = facts.placements.filter {
-                facts.absentFounders(of: $0).contains(node) || restoreAwaits(node, in: $0)
-            }
+            let blocked = facts.placements.filter { facts.absentFounders(of: $0).contains(node) }
             if blocked.isEmpty, let left = facts.placements.first(where: { facts.lastCopies(of: $0).contains(node) }) {
                 add(.startFormerHolder(node, of: left.name))
             } else {
@@ -123,11 +121,6 @@ package struct DisasterPlan: Hashable, Sendable {
                 )
             }
         }
-    }
-
-    private func restoreAwaits(_ node: String, in placement: DisasterFacts.Placement) -> Bool {
-        guard placement.holders.contains(node), !placement.group.voters.contains(node) else { return false }
-        return entries.contains { if case .restore(placement.name, _, _) = $0.step { true } else { false } }
     }
 }
 

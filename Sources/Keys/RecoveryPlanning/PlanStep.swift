@@ -125,6 +125,8 @@ package enum PlanWait: Hashable, Sendable {
     /// Of a placement, or for nil of the directory.
     case election(String?)
     case joining(node: String)
+    /// A restore waits until the placement has all its voters.
+    case voters(of: String)
     /// A node restarts when it takes its next incarnation.
     case restart(node: String)
     case remnant(of: String, at: String)
@@ -134,7 +136,7 @@ package enum PlanWait: Hashable, Sendable {
         switch self {
         case .election(let name): name
         case .joining, .restart: nil
-        case .remnant(let name, _), .comparison(let name, _): name
+        case .voters(let name), .remnant(let name, _), .comparison(let name, _): name
         }
     }
 
@@ -146,6 +148,8 @@ package enum PlanWait: Hashable, Sendable {
                 + "between their peer ports"
         case .joining(let node): "\(node) is joining: if it does not, check that it reaches the other nodes' peer ports"
         case .restart(let node): "\(node) has stopped answering, as in a restart: if it stays away, see its log"
+        case .voters(let name):
+            "\(name) is getting its voters back, which a restore needs: if it does not, see 'claviger doctor'"
         case .remnant(let name, let node):
             "\(node) is turning its replica of \(name) into a remnant: if it does not, its log has the cause"
         case .comparison(let name, let source): "a holder of \(name) is comparing \(source.phrase) with the placement"

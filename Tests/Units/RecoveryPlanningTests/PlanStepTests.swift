@@ -149,15 +149,16 @@ struct PlanStepTests {
         let restore = PlanStep.restore("eu", from: .backup, replaces: true)
         var facts = DisasterFacts.with {
             $0.eu.rows?.stage = .redoing
-            ($0.eu.group.voters, $0.eu.group.working) = (["c"], ["c"])
+            ($0.eu.holders, $0.eu.group.voters, $0.eu.group.working) = (["c"], ["c"], ["c"])
+            $0.eu.fullVoterCount = 3
             $0.add(.backup, .open) { $0.isAheadOfSurvivor = true }
             $0[node: "a"].state = .silent
         }
         #expect(facts.plan.laterSteps == [restore] && facts.plan.waits.isEmpty)
-        #expect(facts.plan.needs == [.startNode("a", neededBy: ["eu"])])
+        #expect(facts.plan.needs == [.startNode("a", neededBy: [])])
         facts[node: "a"].state = .member
         #expect(facts.plan.laterSteps == [restore])
-        #expect(facts.plan.waits == [.joining(node: "a"), .joining(node: "b")])
+        #expect(facts.plan.waits == [.voters(of: "eu")])
     }
 
     @Test func `a named base replaces the rows once`() {

@@ -67,6 +67,7 @@ extension FederationSurvey {
         placement.group = group
         placement.holders = described.voters
         placement.nonVoters = described.nonVoters
+        placement.fullVoterCount = Int(described.replicas)
         placement.unwiped = described.wiping
         placement.awaitsRestore = described.awaitsRestore
         let working = group.working.compactMap { status(ofGroup: described.group, at: $0) }.filter(\.hasRows)

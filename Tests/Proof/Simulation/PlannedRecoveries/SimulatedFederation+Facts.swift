@@ -65,6 +65,7 @@ extension SimulatedFederation {
         var facts = DisasterFacts.Placement(row.placement.rawValue)
         facts.group = replicas(of: group)
         facts.holders = row.nodes.compactMap { state.node($0)?.name }
+        facts.fullVoterCount = row.nodes.count
         facts.nonVoters = row.nonVoterNodes.compactMap { state.node($0)?.name }
         let view = facts.group.hasMajority ? confirmedRows(of: group) : nil
         let record = view?.placement
