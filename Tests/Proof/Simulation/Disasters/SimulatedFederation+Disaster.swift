@@ -50,6 +50,8 @@ extension SimulatedFederation {
             let placements = (disaster.toRecover + disaster.toRestore).filter { $0 != SimulationPlan.directory }
             let areOpen = placements.allSatisfy { checker.groups[$0]?.mayLoseItsRows == false }
             if disaster.losses.isEmpty, areOpen, disaster.fencedRecovery?.pending == nil { disaster.stage = .over }
+            // The last merge may ask for a turnover, which can take a day like any other.
+            if plan.followsPlans, disaster.stage == .over { healingSince = now }
         case .over: break
         }
     }
