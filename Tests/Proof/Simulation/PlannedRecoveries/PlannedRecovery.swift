@@ -28,6 +28,8 @@ struct PlannedRecovery {
     var exportsFoundAt: UInt64 = 0
     /// The lost nodes that have got an empty disk, and have no new incarnation yet.
     var emptied: Set<Int> = []
+    /// How long after the recoveries the lost disks meet a survivor; nil if they may do so before.
+    var absence: UInt64?
     var lateDisks: [LateDisk] = []
     var copies: DiskCopies?
     /// The node that did not go back to a copy, until it is in service again.

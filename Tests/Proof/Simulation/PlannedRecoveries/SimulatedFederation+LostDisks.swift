@@ -8,6 +8,17 @@ import Raft
 extension SimulatedFederation {
     private var random: RandomStream { streams[.plannedRecoveries] }
 
+    /// A disk that is fenced before its placement is recovered becomes the base, and leaves nothing to merge. A plan
+    /// may need such a disk, so none stays away for good.
+    func keepLostDisksAway() {
+        guard let absence = disaster.planned.absence, now < troubleEnds + 15_000_000_000,
+            !disaster.toRecover.allSatisfy(worksAgain)
+        else { return }
+        for (place, loss) in disaster.losses.enumerated() {
+            disaster.losses[place].meetsAt = loss.meetsAt.map { max($0, now + absence) }
+        }
+    }
+
     /// The plan asks for a node that does not answer. Operators mostly wait for a disk that is about to be fenced.
     func startLostNode(_ node: SimulatedNode) {
         guard let loss = disaster.losses.first(where: { $0.node === node }), !node.hasStoredFence,

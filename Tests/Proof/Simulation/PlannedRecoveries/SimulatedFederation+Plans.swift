@@ -18,9 +18,7 @@ extension SimulatedFederation {
         disaster.planned.exportsFoundAt = later()
         disaster.planned.changesOfBase = random.draw(below: 3) == 0 ? 1 : 0
         disaster.planned.kills = random.draw(below: 5)
-        // A disk that is fenced before its placement is recovered becomes the base, and leaves nothing to merge.
-        let absence = random.draw(below: 4) == 0 ? 0 : random.milliseconds(7000..<12_000)
-        for place in disaster.losses.indices { disaster.losses[place].meetsAt? += absence }
+        disaster.planned.absence = random.draw(below: 4) == 0 ? nil : random.milliseconds(500..<4000)
         let names = plan.faults.contains(.rivalOperators) ? ["ann", "bob"] : ["ann"]
         disaster.jobs = manager.work.flatMap { work in
             names.map { Disaster.Job(group: work.group, principal: "spiffe://simulation/operator/\($0)") }
@@ -30,6 +28,7 @@ extension SimulatedFederation {
 
     /// Collects, plans, and begins the steps that are ready. Returns whether nothing is left to do.
     func followPlan() -> Bool {
+        keepLostDisksAway()
         salvageLateDisks()
         manageNodeAhead()
         guard let facts = collectFacts() else { return false }
