@@ -6,7 +6,7 @@ package import ServiceCore
 
 extension SecretService {
     /// Makes a value that another history has sealed for the same path the secret's next version. It keeps its ID, by
-    /// which a later merge knows it, and is never decrypted. The caller must be allowed to read and to write the secret.
+    /// which a later merge knows it, and is never decrypted. The caller needs the rights to read and write the secret.
     package func adopt(
         _ sealedBytes: [UInt8], sealedAs id: SecretID, under dataKey: SharedSecret, as name: SecretName,
         isRehearsal: Bool, in context: RequestContext

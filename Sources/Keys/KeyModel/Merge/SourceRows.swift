@@ -1,5 +1,6 @@
 /// Puts the items of a source together again: keys with all their versions and grants, resources with their parts.
 package struct SourceRows: Sendable {
+    /// What one or several items stand for.
     package enum Row: Sendable {
         case key(Key, grants: [Grant])
         case resource(Resource, parts: [ResourcePart])

@@ -52,8 +52,8 @@ struct MergedResources: Sendable {
         case .otherValues(let lacking, let newest):
             guard takenSecrets.contains(saved.id), let owner = saved.id.tenant else {
                 let versions = lacking.runs.flatMap { Array($0) }
-                let advice = "the placement has other values: --take-secret \(name) takes the newest one"
-                return MergeFinding(.left, kind.name, name, versions: versions, detail: advice)
+                return MergeFinding(
+                    .left, kind.name, name, versions: versions, detail: "the placement has other values")
             }
             let secret = try SecretName(placement: run.runtime.name, tenant: owner, path: saved.id.name)
             awaited[ResourceID(secretValue: newest.id, of: owner)] = (secret, newest)
