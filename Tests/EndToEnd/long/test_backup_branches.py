@@ -73,7 +73,8 @@ def test_a_skipped_backup_and_its_shares_stay_until_it_is_merged(site):
     assert has_shares(site, skipped)
 
     site.release()
-    site.insist(f"{RECOVER} --share ann.{WEST} --share bob.{WEST}")
+    merged = site.claviger(f"{RECOVER} --share ann.{WEST} --share bob.{WEST}", check=False)
+    assert merged.code == 0, merged.text + merged.stderr
     site.expect_opens("later")
     wait_for("the doctor is content", lambda: not failures(site))
     site.back_up()
