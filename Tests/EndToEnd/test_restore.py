@@ -115,8 +115,8 @@ def test_files_are_read_as_people_save_them(loss: Loss, encoding: str) -> None:
     assert "saved.jsonl ends with an incomplete line, which is ignored" in plan["auditReach"]
 
 
-def test_writes_count_by_their_history_and_not_by_their_index(loss: Loss) -> None:
-    write = loss.record("disableKey")
+def test_writes_without_a_mark_count_by_their_history_and_not_by_their_index(loss: Loss) -> None:
+    write = {name: value for name, value in loss.record("disableKey").items() if name not in ("mark", "redo")}
     entry = write["change"]
     restore = {"action": "restoreBackup", "effect": "backup x restored: 1 keys", "change": {**entry, "index": 1}}
     records = [

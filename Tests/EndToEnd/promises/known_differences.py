@@ -77,13 +77,13 @@ RELEASED_IN_0_3 = [
         "Backups are ordered by their history, which the list shows before the column of free text.",
         ["0.2"],
         ["backup list"],
-        [Phrase(COLUMNS, "EPOCHS, PROBLEM", "EPOCHS, GENERATION, TERM, INDEX, PROBLEM")],
+        [Phrase(COLUMNS, "EPOCHS, PROBLEM", "EPOCHS, GENERATION, TERM, INDEX, PROBLEM, BRANCH")],
     ),
     Known(
-        "A backup has one more chunk, with the federation's revocations, policies and topology.",
+        "A backup has a chunk with the federation's revocations, policies and topology, and one with its trail.",
         ["0.2"],
         ["backup create"],
-        [Change(".chunks", 5, 6)],
+        [Change(".chunks", 5, 7)],
     ),
     Known(
         "A key has the same state everywhere, and its destruction counts for more than its being disabled.",
@@ -184,6 +184,36 @@ FEATURE_LEVEL_6 = [
             ],
         )
         for release, level in [("0.2", 4), ("0.3", 5)]
+    ),
+    Known(
+        "A backup has a chunk with its trail.",
+        ["0.3"],
+        ["backup create", "backup init"],
+        [Change(".chunks", 6, 7), Phrase(".checks[]", "6 chunks", "7 chunks")],
+        AT_NODES,
+    ),
+    Known(
+        "A backup of format 1 has that chunk too.",
+        ["0.2"],
+        ["backup create"],
+        [Change(".chunks", 5, 6)],
+        OLD_COMMAND_LINE,
+    ),
+    Known(
+        "Later programs write manifests of format 3, which the command line of 0.3 cannot read.",
+        ["0.3"],
+        ["backup verify eu --from vault/colleague", "backup list eu --from vault/colleague"],
+        [
+            Change(EXIT_CODE, 0, 1),
+            Change("[].problem", None, "backup <backup>: the manifest is of a format that this version does not know"),
+            Change("[].time", "<now+0 days>", None),
+            Change("[].keys", 1, None),
+            Change("[].epochs[]", 2, ABSENT),
+            Change("[].cluster", "172c6be7ec7109629ab8ffbe6a4bfd23", None),
+            Change("[].generation", 0, None),
+            *(Change(place, "<number>", None) for place in ("[].term", "[].index")),
+        ],
+        OLD_COMMAND_LINE,
     ),
 ]
 
