@@ -79,6 +79,7 @@ package struct DisasterFacts: Hashable, Sendable {
         package var hasMajority: Bool { working.count >= majority }
     }
 
+    /// What is known of one placement, and of the sources that it could take.
     package struct Placement: Hashable, Sendable {
         package let name: String
         package var group = Group()

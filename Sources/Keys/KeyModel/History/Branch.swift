@@ -16,6 +16,7 @@ package struct Branch: Hashable, Sendable {
         noteRepeated(repeated)
     }
 
+    /// Whether the write with this index needs no redo any more.
     package func hasRepeated(_ index: UInt64) -> Bool { repeated.contains { $0.contains(index) } }
 
     mutating func noteRepeated(_ added: [ClosedRange<UInt64>]) {

@@ -39,6 +39,8 @@ package protocol HistoryTable {
 }
 
 extension HistoryTable {
+    /// The whole trail, with the writes of its head.
     package mutating func trail() -> Trail { earlierMarks().continued(by: trailHead()) }
+    /// What judges other copies of these rows.
     package mutating func history() -> KnownHistory { KnownHistory(trail: trail(), ledger: ledger()) }
 }

@@ -28,7 +28,9 @@ package struct HistoryLedger: Hashable, Sendable {
     /// How many warnings wait for an operator. It is above the count of `warnings` if some did not fit.
     package var openWarnings: UInt64 { raised - min(raised, acknowledged) }
 
+    /// Nil if it is not on record.
     package func source(_ name: SourceName) -> MergeSource? { sources.first { $0.name == name } }
+    /// Nil if nothing was done about the writes of this mark.
     package func branch(_ mark: MarkID) -> Branch? { branches.last { $0.mark == mark } }
 
     mutating func change(_ name: SourceName, _ body: (inout MergeSource) -> Void) {
@@ -97,6 +99,7 @@ package struct KnownHistory: Hashable, Sendable {
         self.ledger = ledger
     }
 
+    /// Judges a remnant or a backup by its last write, which is nil if it has no marks.
     package func standing(of name: SourceName, endingAt end: TrailPlace?) -> SourceStanding {
         let containment = trail.contains(end)
         guard containment != .yes else { return .contained }

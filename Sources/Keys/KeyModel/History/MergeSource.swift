@@ -67,6 +67,7 @@ package struct MergeSource: Hashable, Sendable {
             self.grantedAt = grantedAt
         }
 
+        /// Whether the principal may use it at this time, in milliseconds since 1970.
         package func isInForce(for principal: String, at now: Int64) -> Bool {
             requester == principal && (now - grantedAt).magnitude < PartialRestore.lifetime
         }

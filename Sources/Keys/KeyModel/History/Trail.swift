@@ -62,6 +62,7 @@ package struct Trail: Hashable, Sendable {
         marks.last.map { TrailPlace(mark: $0.id, number: dropped &+ UInt64(marks.count), index: $0.last) }
     }
 
+    /// Whether the write at this place is one of the trail's.
     package func contains(_ place: TrailPlace?) -> Containment {
         guard let place, !marks.isEmpty else { return .unknown }
         // A restore within one term gives that term's mark a second range.

@@ -1,6 +1,6 @@
 /// After a merge, the number in a ciphertext, a signature or a MAC can stand for several versions. Every protocol
-/// finds the right one in the same way: it tests the candidates, and goes on with the one that fits as if the caller had
-/// named it. If none fits, it goes on with the named one.
+/// finds the right one in the same way: it tests the candidates, and goes on with the one that fits as if the caller
+/// had named it. If none fits, it goes on with the named one.
 extension Key {
     /// The versions that a merge has moved from this number to another one.
     package func versions(madeAs number: KeyVersionNumber) -> [KeyVersion] {

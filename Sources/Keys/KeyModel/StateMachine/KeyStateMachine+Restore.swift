@@ -146,12 +146,15 @@ extension KeyStateMachine {
         case .branch(let branch): changeLedger(in: &table) { $0.absorb(branch) }
         // A write with a place is on the trail that follows.
         case .write(let write) where write.place != nil: break
-        case .write(let write):
-            changeLedger(in: &table) { ledger in
-                for step in write.steps { ledger.keep(step) }
-                ledger.warn(write.warning)
-            }
+        case .write(let write): restore(write, in: &table)
         case .trail(let trail): takeOver(trail, in: &table)
+        }
+    }
+
+    private static func restore<Table: KeyTable>(_ pending: LostWrite, in table: inout Table) {
+        changeLedger(in: &table) { ledger in
+            for step in pending.steps { ledger.keep(step) }
+            ledger.warn(pending.warning)
         }
     }
 

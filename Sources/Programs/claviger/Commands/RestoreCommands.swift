@@ -200,6 +200,10 @@ struct RestoreCommand: AsyncParsableCommand {
             return result
         }
         result.seconds = ((ContinuousClock.now - began) / .milliseconds(1)).rounded() / 1000
+        try show(result)
+    }
+
+    private func show(_ result: Result) throws {
         let others: String? = result.resourceCounts.text.map { "also restored \($0)" }
         let lines: [String?] = [
             "restored \(result.keys.counted("key")) in \(result.seconds) s; make a backup, and "

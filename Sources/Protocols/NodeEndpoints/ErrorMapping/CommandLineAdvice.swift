@@ -63,8 +63,8 @@ package enum CommandLineAdvice {
                 + "approved first"
         case .placementNotEmpty:
             return ": add the missing keys with --key or --tenant. Such a restore keeps a key that was created again "
-                + "under an old name. If clients created such keys after a loss, run `claviger recover` with --backups, "
-                + "which keeps both"
+                + "under an old name. If clients created such keys after a loss, run `claviger recover` with "
+                + "--backups, which keeps both"
         case .restoreRunning(let placement): return ", or abandon it with `claviger restore \(placement) --abandon`"
         case .restoreUnfinished(let refusal, let canReplace):
             return suffix(for: refusal) + (canReplace ? "; to restore this backup instead, add --replace" : "")

@@ -24,7 +24,8 @@ extension KeyUses {
         _ primitive: @escaping Primitive<Value>
     ) async throws(KMSError) -> (version: UInt32, value: Value)? {
         var tried = key
-        let (name, type) = (admitted.key.name, admitted.key.algorithm.keyType)
+        let name = admitted.key.name
+        let type = admitted.key.algorithm.keyType
         tried.version = try await maker(named: key.version, of: admitted, at: call.time) {
             version async throws(KMSError) in
             try await WorkerPool.operations.run(for: name, cost: type.cost(forBytes: bytes)) { _ in

@@ -64,6 +64,7 @@ package struct HistoryService: Sendable {
         }
     }
 
+    /// Proposes the request, and returns the history after it.
     package func carryOut(_ request: Request, in placement: String, idempotencyKey: [UInt8], in context: RequestContext)
         async throws(KMSError) -> HistoryReport
     {

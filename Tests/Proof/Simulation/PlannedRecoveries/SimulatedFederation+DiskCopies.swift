@@ -13,7 +13,8 @@ struct DiskCopies {
 }
 
 /// Two of three nodes start from copies of their disks, and go on without any recovery. The third then returns with
-/// writes that they never had. No election falls between the copies and their use, so the two histories share no leader.
+/// writes that they never had. No election falls between the copies and their use, so the two histories share no
+/// leader.
 extension SimulatedFederation {
     private var random: RandomStream { streams[.diskCopies] }
 

@@ -3,8 +3,8 @@ import KeyModel
 import KeyReplication
 import Raft
 
-/// What becomes of the lost nodes under a plan. A disk returns and is fenced, or its node gets an empty one. A disk that
-/// was taken out may turn up later.
+/// What becomes of the lost nodes under a plan. A disk returns and is fenced, or its node gets an empty one. A disk
+/// that was taken out may turn up later.
 extension SimulatedFederation {
     private var random: RandomStream { streams[.plannedRecoveries] }
 

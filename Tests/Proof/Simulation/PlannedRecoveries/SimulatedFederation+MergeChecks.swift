@@ -15,8 +15,8 @@ extension SimulatedFederation {
         for holder in node.holders { owe(holder.view.image().keys, in: holder.group) }
     }
 
-    /// I96: once a plan is empty, every version of a disk or a backup that it has seen decrypts, unless that version was
-    /// destroyed or discarded. Every key whose disabling is in an export is disabled.
+    /// I96: once a plan is empty, every version of a disk or a backup that it has seen decrypts, unless that version
+    /// was destroyed or discarded. Every key whose disabling is in an export is disabled.
     func checkNothingIsOwed(in group: GroupID) {
         guard let view = confirmedRows(of: group), let wraps = checker.groups[group]?.wraps else { return }
         for backup in disaster.planned.backupsAtHand(of: group, at: now) { owe(backup.keys, in: group) }

@@ -96,7 +96,8 @@ enum WordRules {
             guard line.has("public") || line.has("open") || line.has("XCTest") || line.has("@testable") else {
                 return nil
             }
-            let words = line.split { !$0.isLetter }
+            // A member, as in `case .open(let name)`, is no modifier.
+            let words = line.split { !$0.isLetter && $0 != "." }
             for (word, next) in zip(words, words.dropFirst()) where word == "public" || word == "open" {
                 if declarations.contains(next) { return "package is our public" }
             }

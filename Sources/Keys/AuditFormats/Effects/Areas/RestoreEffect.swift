@@ -108,7 +108,8 @@ extension RestoreEffect: EffectArea {
         case .warningsAcknowledged: "warnings of lost writes acknowledged"
         case .concluded: "recovery concluded"
         case .sourceOpened(let name, let custodians, let isRehearsal):
-            "source \(name) opened for a \(isRehearsal ? "rehearsal" : "merge"), shares: [\(EffectText.commas(custodians))]"
+            "source \(name) opened for a \(isRehearsal ? "rehearsal" : "merge"), "
+                + "shares: [\(EffectText.commas(custodians))]"
         case .sourceChunk(let number, let name): "chunk \(number) of source \(name)"
         case .versionsMerged(let count, let name): "\(count) versions merged from source \(name)"
         case .sourceMerged(let name, let isComplete): "source \(name) merged \(isComplete ? "wholly" : "partly")"
