@@ -12,6 +12,7 @@ extension DisasterPlan {
             let isPlanned = add(.adopt(name, at: node), isReady: isReady && isPossible, facts)
             guard !isPlanned, !placement.holders.isEmpty else { return }
         }
+        guard !placement.holders.isEmpty else { return add(.topology(name)) }
         if placement.group.hasRivalLeaders { return add(.network(name)) }
         guard placement.group.hasMajority else { return planGroup(of: placement, facts, isReady: isReady) }
         guard let rows = placement.rows else { return }

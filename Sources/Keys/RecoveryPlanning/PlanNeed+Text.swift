@@ -38,6 +38,10 @@ extension PlanNeed {
         case .network(let name):
             return "\(name ?? "the directory") has two leaders: repair the network between the nodes, so that the side "
                 + "that has lost learns of its fence"
+        case .topology(let name):
+            return
+                "a node has keys of \(name), which the federation lacks: add the placement to the topology file, and "
+                + "run 'claviger topology apply FILE'"
         case .backups(let name):
             return "no node that answers has the former keys of \(name): start a node with a disk that has them, or "
                 + "run 'claviger recover --backups LOCATION'. If the placement serves, 'claviger recover \(name) "

@@ -20,6 +20,8 @@ package enum PlanNeed: Hashable, Sendable {
     case setClock(node: String)
     /// The group has two leaders. Nil stands for the directory.
     case network(String?)
+    /// A node has a remnant of a placement that the directory does not have.
+    case topology(String)
     /// The placement has no data, and no source of it is known.
     case backups(String)
     /// The placement serves, and shares no history with these sources.
@@ -54,6 +56,7 @@ package enum PlanNeed: Hashable, Sendable {
         case .setUp: "set-up"
         case .setClock: "set-clock"
         case .network: "network"
+        case .topology: "topology"
         case .backups: "backups"
         case .base: "base"
         case .source: "source"
@@ -76,7 +79,8 @@ package enum PlanNeed: Hashable, Sendable {
         case .network(let name): name
         case .refusal(let step, _): step.placement
         case .stalled(let wait): wait.placement
-        case .upgrade(let name, _), .backups(let name), .base(let name, _), .source(let name, _), .naming(let name, _),
+        case .upgrade(let name, _), .topology(let name), .backups(let name), .base(let name, _), .source(let name, _),
+            .naming(let name, _),
             .leftover(let name, _), .brokenRemnant(let name, _), .laterHistory(let name, _), .open(let name, _),
             .shares(let name, _, _, _), .approvals(let name, _), .copyOrOriginal(let name),
             .startFormerHolder(_, let name):

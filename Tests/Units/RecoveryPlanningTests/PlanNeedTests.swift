@@ -80,6 +80,11 @@ struct PlanNeedTests {
 
     // MARK: The base
 
+    @Test func `a remnant of a placement that the directory lacks needs a topology`() {
+        let facts = DisasterFacts.with { $0.placements.append(DisasterFacts.Placement("pay")) }
+        #expect(facts.plan.needs == [.topology("pay")])
+    }
+
     @Test func `a placement without its data needs backups`() {
         let lost = DisasterFacts.with { $0.emptyHolders() }
         let setUpAgain = DisasterFacts.with { $0.eu.awaitsRestore = true }

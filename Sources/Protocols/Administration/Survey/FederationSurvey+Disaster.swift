@@ -26,6 +26,9 @@ extension FederationSurvey {
             facts.placements.append(placement(described, in: replicas))
         }
         noteForgottenReplicas(in: &facts)
+        let remnants = federation.nodes.filter(takesPart).flatMap { answer(of: $0.name)?.status.remnants ?? [] }
+        let unknown = Set(remnants.map(\.placement)).subtracting(facts.placements.map(\.name) + [""])
+        facts.placements += unknown.sorted().map(DisasterFacts.Placement.init)
         return facts
     }
 

@@ -73,7 +73,7 @@ final class RecoveryCollector {
             survivorEnd = TrailPlace(described.survivorEnd)
             picture.histories[name] = known
             let lost = try evidence(of: name).lostWrites(beside: known, directory: picture.directoryTrail)
-            placement.unrepeatedWrites = lost.count
+            placement.unrepeatedWrites = try await lost.count + lostRevocations(of: name, picture.facts, client)
         }
         var survivor: (position: HistoryPosition, end: TrailPlace?)?
         if !places.isEmpty, placement.rows?.stage == .redoing {
@@ -86,6 +86,15 @@ final class RecoveryCollector {
         if let successor = placement.rows?.successor { named.append(successor) }
         placement.sources += BackupPlace.sources(among: places, beside: history, survivor: survivor, named: named)
         return placement
+    }
+
+    /// How many certificates the exports have as revoked, and the directory has not.
+    private func lostRevocations(of placement: String, _ facts: DisasterFacts, _ client: FailoverClient) async throws
+        -> Int
+    {
+        let evidence = try evidence(of: placement)
+        guard facts.directory.hasMajority, !evidence.lostRevocations(revoked: []).isEmpty else { return 0 }
+        return evidence.lostRevocations(revoked: try await client.revocations().entries.map(\.subject)).count
     }
 
     private func places(of placement: String, in federation: Claviger_V1_DescribeFederationResponse) async throws

@@ -68,6 +68,7 @@ struct RecoverySteps {
                 let writes = try collector.evidence(of: name).lostWrites(
                     beside: history, directory: picture.directoryTrail)
                 try await client.repeat(writes, in: name)
+                _ = try await PlacementOpening(client, name, collector.evidence(of: name)).revokeCertificates()
             case .noteBackup(let name, let backup): try await note(backup, of: name)
             case .forgoRestore(let name): try await client.forgoRestore(of: name)
             case .conclude(let name):

@@ -195,7 +195,7 @@ extension SimulatedFederation {
             }
             atHolder(for: job) { open(for: job, at: $0) }
         // Backups turn up by themselves, and a node with a remnant is down only for a moment.
-        case .backups, .source: break
+        case .topology, .backups, .source: break
         // Nothing in these runs can cause another need, so a plan that keeps one fails its run.
         default: break
         }
