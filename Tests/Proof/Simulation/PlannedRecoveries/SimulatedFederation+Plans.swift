@@ -139,6 +139,8 @@ extension SimulatedFederation {
                 return
             }
             record(.management, node, about: job.group, "\(body.words) is refused: \(refusal.message)")
+            // A refusal ends the command. Two operators who began again at once would take each other's permit for ever.
+            job.busyUntil = now + random.milliseconds(0..<5000)
         }
     }
 
