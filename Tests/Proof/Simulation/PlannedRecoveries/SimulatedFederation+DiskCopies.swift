@@ -54,7 +54,7 @@ extension SimulatedFederation {
         giveUp(ahead, among: [])
         for (group, term) in zip(disaster.toRecover, copies.terms) {
             let applied = copies.disks.compactMap { try? $0.store.store.groups().first { $0.group == group }?.applied }
-            let shared = applied.min() ?? .zero
+            let shared = applied.max() ?? .zero
             let first = LogPosition(term: Term(term.rawValue + 1), index: shared.index.next)
             checker.groups[group]?.begin(
                 .init(founder: copies.disks[0].node.replica, position: first), sharing: shared, without: [ahead.replica]
