@@ -62,6 +62,9 @@ final class RecoveryCollector {
     ) async throws -> DisasterFacts.Placement {
         var placement = found
         let name = placement.name
+        if placement.group.hasMajority, placement.rows == nil {
+            placement.rows = try await rows(ofOlderHoldersOf: name, at: survey.featureLevel, client)
+        }
         let places = try await places(of: name, in: survey.federation)
         var history = placement.rows.map { _ in KnownHistory() }
         var survivorEnd: TrailPlace?
@@ -86,6 +89,20 @@ final class RecoveryCollector {
         if let successor = placement.rows?.successor { named.append(successor) }
         placement.sources += BackupPlace.sources(among: places, beside: history, survivor: survivor, named: named)
         return placement
+    }
+
+    /// The status of a node before 0.4 says nothing of its rows.
+    private func rows(ofOlderHoldersOf placement: String, at level: UInt32, _ client: FailoverClient) async throws
+        -> DisasterFacts.Rows
+    {
+        var rows = DisasterFacts.Rows()
+        rows.featureLevel = level
+        guard level >= FeatureLevel.safeRestores else { return rows }
+        let state = try await client.restoreState(of: placement, timeout: .seconds(5))
+        rows.stage = Restoration.Stage(name: state.stage)
+        rows.isEmpty = state.keys == 0 && state.resources.isEmpty
+        if rows.stage == .loading { rows.successor = SourceName(state.backup) }
+        return rows
     }
 
     /// How many certificates the exports have as revoked, and the directory has not.

@@ -169,14 +169,14 @@ struct RecoverySteps {
 
     // MARK: Nodes
 
-    /// Each call takes the steps that need no wait. The lost nodes are abandoned together, because the replacement of
-    /// one would otherwise wait for the others.
+    /// Each call takes the steps that need no wait. The replacements take turns, because each waits for the other lost
+    /// nodes until those are replaced and abandoned too.
     private func replace(_ successors: [String: String], isRehearsal: Bool) async throws -> StepResult {
         let lost = successors.keys.sorted()
         var lines: [String] = []
         for node in lost {
             let answer = try await client.removeNode(
-                node, successor: successors[node] ?? "", dryRun: isRehearsal, abandoning: lost)
+                node, successor: successors[node] ?? "", dryRun: isRehearsal, abandoning: [node])
             if let obstacle = answer.obstacles.first { throw CommandFailure(obstacle) }
             lines += answer.diff
         }
