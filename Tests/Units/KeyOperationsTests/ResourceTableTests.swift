@@ -187,10 +187,10 @@ extension Operations {
                 let repeated = try await backups.continueListing(session, step: .zero, in: admin)
                 #expect(repeated.manifest == plan.manifest && plan.shares.count == single.shares.count)
                 #expect(plan.resources[SampleSecret.kindName] == 1)
-                // The first chunk has the dates of the shares.
+                // The first chunk has the dates of the shares, and the last one a trail that ends with their issue.
                 let chunks = try BackupManifest(file: plan.manifest).chunks
                 let others = try BackupManifest(file: single.manifest).chunks
-                #expect(chunks.count > 1 && chunks.dropFirst() == others.dropFirst())
+                #expect(chunks.count > 2 && chunks.dropFirst().dropLast() == others.dropFirst().dropLast())
                 for (number, name) in chunks.enumerated().reversed() {
                     let chunk = try await backups.chunk(number, of: session, in: admin)
                     #expect(BackupCipher.name(of: chunk) == name)

@@ -139,7 +139,7 @@ extension SimulatedFederation {
                 return
             }
             record(.management, node, about: job.group, "\(body.words) is refused: \(refusal.message)")
-            // A refusal ends the command. Two operators who began again at once would take each other's permit for ever.
+            // A refusal ends the command. Two operators who retried at once would keep taking each other's permit.
             job.busyUntil = now + random.milliseconds(0..<5000)
         }
     }
