@@ -75,7 +75,8 @@ extension PlanNeed {
         case .stalled(let wait): return wait.text
         case .shares(let name, let backup, let node, let required):
             return "backup \(backup) needs the shares of \(required) custodians: each runs 'claviger custodian release "
-                + "\(name) --node \(node) --shares LOCATION --key FILE --out FILE'. Pass their files with --share"
+                + "\(name) --node \(node) --shares LOCATION --key FILE --out FILE'. Pass their files with --share. Files "
+                + "for another node or another backup do not count"
         case .approvals(let name, let detail): return "the approvers of \(name) must agree: \(detail)"
         case .copyOrOriginal(let name):
             return "the backup of \(name) is of another federation: add --original-is-lost, which fences that "

@@ -1,9 +1,11 @@
 import Administration
+import Backup
 import ClientAPI
 import HistoryMessages
 import KeyModel
 import NIOCore
 import ObjectStorage
+import ProgramSupport
 import RecoveryPlanning
 
 /// Collects the facts for a plan: from the nodes each time, and from backup locations and audit exports once.
@@ -51,6 +53,13 @@ final class RecoveryCollector {
         for (place, placement) in picture.facts.placements.enumerated()
         where placement.name == orders.placement ?? placement.name {
             picture.facts.placements[place] = try await completed(placement, of: survey, client, into: &picture)
+        }
+        // A wrong path must not read as a federation that has lost nothing.
+        guard inputs.locations.isEmpty || backups.values.contains(where: { !$0.isEmpty }) else {
+            let wanted = orders.placement.map { "placement \($0)" } ?? "any placement that this federation has"
+            throw CommandFailure(
+                "--backups: there is no backup of \(wanted): name the location that `backup create` got with --to, and "
+                    + "apply the topology first. If you have no backups, omit the option")
         }
         return picture
     }
@@ -122,7 +131,10 @@ final class RecoveryCollector {
         for location in inputs.locations {
             if let absence = location.absence { throw CommandFailure("--backups: \(absence)") }
             let listed = try await BackupArchive.using(location, placement: placement) {
-                try await $0.places(for: federation)
+                for damage in try await $0.catalog().damaged {
+                    Console.complain("warning: backup \(damage.id) of \(placement) is left out: \(damage.problem)")
+                }
+                return try await $0.places(for: federation)
             }
             let known = Set(found.map(\.place.id))
             found += listed.filter { !known.contains($0.id) }.map { ($0, location) }

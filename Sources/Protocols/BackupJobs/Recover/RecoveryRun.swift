@@ -185,6 +185,13 @@ package final class RecoveryRun {
                         + "works again: if you find exports, run the command again with --audit")
             }
         }
+        let returned = done.compactMap { if case .rejoinWithStores(let node) = $0 { node } else { nil } }
+        if !returned.isEmpty {
+            caveats.append(
+                "a merge does not cover the directory: to repeat the revocations of certificates that only "
+                    + "\(returned.joined(separator: ", ")) knew of, export their audit logs, and pass those with --audit"
+            )
+        }
         return RecoveryReport(plan, done: done, lost: lost, merges: merges, caveats: caveats)
     }
 }

@@ -63,6 +63,7 @@ extension RecoverySteps {
             var saved: BackupManifest?
             if case .backup(let archive, let file, _) = files {
                 let manifest = try BackupManifest(file: file)
+                if inputs.orders.base == nil { try await checkNoDamageFollows(manifest, in: archive) }
                 options.generation = try await archive.nextGeneration(after: manifest)
                 saved = manifest
             }
@@ -88,6 +89,16 @@ extension RecoverySteps {
                     evidence, after: saved.origin, beside: saved.history, restoring: directory, redoes: true, client))
             return result
         }
+    }
+
+    /// Only the operator may settle for an older backup.
+    private func checkNoDamageFollows(_ manifest: BackupManifest, in archive: BackupArchive) async throws {
+        let catalog = try await archive.catalog()
+        let later = catalog.ids(after: manifest.id)
+        guard let damage = catalog.damaged.last(where: { later.contains($0.id) }) else { return }
+        throw CommandFailure(
+            "backup \(damage.id) is damaged, and may be newer: put an intact copy of it there, or do without it by "
+                + "'claviger recover \(manifest.placement) --from \(manifest.id)'")
     }
 
     // MARK: Reaching a source
