@@ -105,3 +105,19 @@ def test_a_lost_policy_holds_the_placement_until_an_operator_opens_it(federation
 
     assert insist(federation, "decrypt", "--identity", "app", stdin=ciphertext).stdout == KEY.encode()
     assert is_refused(federation, "thief", ciphertext)
+
+
+def test_backups_that_cannot_be_read_are_not_passed_over(federation, ciphertext):
+    keep_beforehand(federation)
+    older, newest = sorted((federation.folder / "srv/backups/eu/manifests").iterdir())
+    newest.write_bytes(newest.read_bytes()[:100])
+    lose(federation, WEST, CENTRAL, NORTH)
+    federation.claviger("local", "up")
+    *releases, with_shares = commands("recovery", "Everything is lost")
+
+    wrong_place = play(federation, [*releases, with_shares.replace("srv/backups", "srv/backups/eu")], 1)
+    assert "there is no backup of any placement" in wrong_place.stderr
+
+    assert f"backup {newest.name} is damaged" in play(federation, [with_shares], 1).text
+    play(federation, [f"{with_shares} eu --from {older.name}"])
+    assert insist(federation, "decrypt", "--identity", "app", stdin=ciphertext).stdout == KEY.encode()
