@@ -98,11 +98,21 @@ extension Node {
         let help = "The worst finding of a check: 0 ok, 1 note, 2 warning, 3 failure."
         metrics.observe(MetricName.health, help: help) { [weak self] in
             guard let self else { return [] }
-            return Diagnosis(of: facts(groups: []), now: Self.wallClock()).worstFindings.map { finding in
-                let labels: MetricLabels = ["check": finding.check.rawValue, "placement": finding.placement ?? ""]
-                return MetricSample(Double(finding.severity.rank), labels)
+            let facts = facts(groups: [])
+            let worst = Diagnosis(of: facts, now: Self.wallClock()).worstFindings
+            // An alert names the check of remnants, so its series exists before the first remnant does.
+            let without = facts.placements.map(\.name).filter { name in
+                !worst.contains { $0.check == .remnant && $0.placement == name }
             }
+            return worst.map { Self.sample($0.severity, $0.check, $0.placement ?? "") }
+                + without.map { Self.sample(.ok, .remnant, $0) }
         }
+    }
+
+    private static func sample(
+        _ severity: Diagnosis.Severity, _ check: Diagnosis.Check, _ placement: String
+    ) -> MetricSample {
+        MetricSample(Double(severity.rank), ["check": check.rawValue, "placement": placement])
     }
 
     /// Whether a soft or a hard drill has taken the node out of service.
