@@ -77,7 +77,7 @@ struct CryptoCalls: Sendable {
         let key = context.names.crypto(placement)
         let asked = Asked(load, client: number, region: region, subject: key)
         let outcome = await context.call(asked, .encrypt) { (call) async throws(ClientError) in
-            let answer = try await client.encrypt(key: key, plaintext: plaintext, timeout: .seconds(3))
+            let answer = try await client.encrypt(key: key, plaintext: plaintext, timeout: context.cryptoDeadline)
             if isKept { store.add(call, plaintext, Array(answer.ciphertext)) }
             return Answered(answer)
         }
@@ -87,7 +87,7 @@ struct CryptoCalls: Sendable {
     func decrypt(_ entry: CiphertextStore<[UInt8]>.Entry, _ client: FailoverClient) async {
         let asked = Asked(load, client: number, region: region, subject: context.names.crypto(placement))
         await context.call(asked, .decrypt(of: entry.call)) { (_) async throws(ClientError) in
-            let answer = try await client.decrypt(ciphertext: entry.sealed, timeout: .seconds(3))
+            let answer = try await client.decrypt(ciphertext: entry.sealed, timeout: context.cryptoDeadline)
             return Answered(.decrypted(isRight: Array(answer.plaintext) == entry.plaintext))
         }
     }

@@ -7,6 +7,7 @@ final class LoadContext: Sendable {
     let environment: any LoadEnvironment
     let recorder: HistoryRecorder
     let seed: UInt64
+    let cryptoDeadline: TimeAmount
     private let stopFlag = Atomic<Bool>(false)
     private let numbers = Atomic<Int>(0)
     private let writes = Atomic<Int>(0)
@@ -14,10 +15,12 @@ final class LoadContext: Sendable {
     /// By node.
     private let nodeRegions = Mutex<[String: String]>([:])
 
-    init(environment: any LoadEnvironment, recorder: HistoryRecorder, seed: UInt64) {
+    init(environment: any LoadEnvironment, recorder: HistoryRecorder, seed: UInt64, sharesMachine: Bool) {
         self.environment = environment
         self.recorder = recorder
         self.seed = seed
+        // A short deadline is a bound on time, which other work on the machine can make a call miss.
+        cryptoDeadline = .seconds(sharesMachine ? 10 : 3)
     }
 
     var names: LoadNames { environment.names }

@@ -30,9 +30,10 @@ package final class LoadRunner: Sendable {
     /// - Parameter seed: chooses what the loads do; how the calls interleave it does not.
     package init(
         loads: [Load], callers: [Callers] = [], environment: any LoadEnvironment, recorder: HistoryRecorder,
-        seed: UInt64
+        seed: UInt64, sharesMachine: Bool = false
     ) {
-        let context = LoadContext(environment: environment, recorder: recorder, seed: seed)
+        let context = LoadContext(
+            environment: environment, recorder: recorder, seed: seed, sharesMachine: sharesMachine)
         var stores: [String: CiphertextStore<[UInt8]>] = [:]
         for load in loads where stores[load.placement] == nil { stores[load.placement] = CiphertextStore() }
         var drivers: [any LoadDriver] = []

@@ -4,7 +4,7 @@ package struct ScenarioRun: Sendable {
     package let seed: UInt64
     /// Lies on the disk that the nodes use.
     private let folder: String
-    private let waitsForDoctor: Bool
+    private let sharesMachine: Bool
     /// Told one line for each step.
     private let progress: @Sendable (String) -> Void
     /// How late it may be known whom a fault is about: later it is another scenario.
@@ -14,21 +14,22 @@ package struct ScenarioRun: Sendable {
     /// A node that has a successor stops within this time. The next one is not kept waiting for longer.
     private static let handOverTime = Duration.milliseconds(300)
 
-    /// - Parameter waitsForDoctor: whether a fault lasts until the doctor has answered, even beyond its time.
+    /// - Parameter sharesMachine: whether the machine has other work. A fault then lasts until the doctor has
+    ///   answered, even beyond its time, and crypto calls have as much time as writes.
     package init(
-        _ scenario: Scenario, seed: UInt64, folder: String, waitsForDoctor: Bool = false,
+        _ scenario: Scenario, seed: UInt64, folder: String, sharesMachine: Bool = false,
         progress: @escaping @Sendable (String) -> Void = { _ in }
     ) {
         self.scenario = scenario
         self.seed = seed
         self.folder = folder
-        self.waitsForDoctor = waitsForDoctor
+        self.sharesMachine = sharesMachine
         self.progress = progress
     }
 
     /// Plays on a system that was not started, and ends it. What goes wrong stands in the record.
     package func play(on system: any SystemUnderTest) async -> RunRecord {
-        let session = ScenarioSession(scenario, on: system, seed: seed)
+        let session = ScenarioSession(scenario, on: system, seed: seed, sharesMachine: sharesMachine)
         do {
             progress("start")
             try await system.start()
@@ -59,7 +60,7 @@ package struct ScenarioRun: Sendable {
 
     private func performSchedule(_ session: ScenarioSession) async throws {
         let monitor = MachineMonitor()
-        let order = DoctorOrder(waitsForDoctor ? scenario.schedule : [])
+        let order = DoctorOrder(sharesMachine ? scenario.schedule : [])
         let began = ContinuousClock.now
         monitor.start(folder: folder)
         await withDiscardingTaskGroup { group in

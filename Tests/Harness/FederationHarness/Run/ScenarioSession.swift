@@ -11,11 +11,15 @@ package final class ScenarioSession: Sendable {
     /// Nothing is asked and nothing happens yet.
     ///
     /// - Parameter callers: calls beside those of the scenario's loads.
-    package init(_ scenario: Scenario, on system: any SystemUnderTest, seed: UInt64 = 1, callers: [Callers] = []) {
+    package init(
+        _ scenario: Scenario, on system: any SystemUnderTest, seed: UInt64 = 1, callers: [Callers] = [],
+        sharesMachine: Bool = false
+    ) {
         let recorder = RunRecorder(scenario: scenario, seed: seed)
         system.observe { recorder.note($0) }
         loads = LoadRunner(
-            loads: scenario.loads, callers: callers, environment: system, recorder: history, seed: seed)
+            loads: scenario.loads, callers: callers, environment: system, recorder: history, seed: seed,
+            sharesMachine: sharesMachine)
         injector = FaultInjector(
             system: system, loads: loads, recorder: recorder, placements: Set(scenario.loads.map(\.placement)).sorted())
         self.system = system

@@ -106,7 +106,7 @@ package struct ChaosCampaign: Sendable {
             progress("  at \(seconds) s: \(step)")
         }
         let play = ScenarioRun(
-            scenario, seed: seed, folder: folder.path, waitsForDoctor: settings.strictness == .withoutBounds,
+            scenario, seed: seed, folder: folder.path, sharesMachine: settings.strictness == .withoutBounds,
             progress: tell)
         let founders = stage.nodes.map { ($0, stage.region(of: $0)) }
         var record = await play.play(on: stage)

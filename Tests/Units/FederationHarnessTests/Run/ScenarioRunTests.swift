@@ -31,7 +31,7 @@ import Testing
         if let resumption { schedule.append(resumption) }
         let scenario = Scenario(
             name: "doctor", title: "A doctor.", topology: "", loads: [], length: .milliseconds(30), schedule: schedule)
-        _ = await ScenarioRun(scenario, seed: 1, folder: folder.path, waitsForDoctor: true).play(on: system)
+        _ = await ScenarioRun(scenario, seed: 1, folder: folder.path, sharesMachine: true).play(on: system)
         #expect(system.log.prefix(3) == ["pause n1", "diagnosis", "resume n1"])
     }
 
