@@ -190,7 +190,7 @@ let package = Package(
             name: "RemnantOperations",
             dependencies: [
                 "Audit", "Backup", "Bytes", "Cluster", "KeyCrypto", "KeyModel", "KeyReplication", "Peering", "Raft",
-                "ServiceCore", "Storage", crypto,
+                "Files", "ServiceCore", "Storage", crypto,
             ]),
         .target(
             name: "EpochOperations",

@@ -121,10 +121,34 @@ package struct DisasterFacts: Hashable, Sendable {
         package init() {}
     }
 
+    /// What a member keeps of a replica of the directory that it has given up.
+    package struct DirectoryRemnant: Hashable, Sendable {
+        /// Whether the node could judge it.
+        package enum State: Hashable, Sendable { case notCompared, compared, unreadable }
+
+        package let node: String
+        /// Within the node's data directory.
+        package let file: String
+        package var state: State
+        /// The subjects whose revocation the serving directory lacks.
+        package var revoked: [String] = []
+        /// By placement: the lost writes of which it has yet to warn.
+        package var writes: [String: [LostWrite]] = [:]
+        /// The placements that have not told which of those they lack.
+        package var unanswered: [String] = []
+
+        package init(at node: String, file: String, _ state: State) {
+            self.node = node
+            self.file = file
+            self.state = state
+        }
+    }
+
     /// In force in the directory.
     package var featureLevel = FeatureLevel.highest
     package var nodes: [Node] = []
     package var directory = Group()
+    package var directoryRemnants: [DirectoryRemnant] = []
     package var placements: [Placement] = []
     package var orders = DisasterOrders()
     /// What the steps that were tried have turned out to wait for.
@@ -135,6 +159,12 @@ package struct DisasterFacts: Hashable, Sendable {
     package var heardNodes: Set<String> = []
 
     package init() {}
+
+    /// The lost writes of the directory that only remnants have, and of which the placement has yet to warn.
+    package func directoryWrites(lackedBy placement: String) -> [LostWrite] {
+        var seen: Set<TrailPlace?> = []
+        return directoryRemnants.flatMap { $0.writes[placement] ?? [] }.filter { seen.insert($0.place).inserted }
+    }
 
     func node(_ name: String) -> Node? { nodes.first { $0.name == name } }
     func nodes(_ state: Node.State) -> [String] { nodes.filter { $0.state == state }.map(\.name) }

@@ -17,10 +17,14 @@ extension DisasterPlan {
         guard placement.group.hasMajority else { return planGroup(of: placement, facts, isReady: isReady) }
         guard let rows = placement.rows else { return }
         guard keepsRows(of: placement, rows, facts, isReady: isReady) else { return }
+        let keepsWarnings = rows.featureLevel >= FeatureLevel.markedHistories
         if rows.stage == .redoing {
             add(.redo(name), isReady: isReady, facts)
-        } else if placement.unrepeatedWrites > 0 {
+        } else if placement.unrepeatedWrites > 0 || keepsWarnings && !facts.directoryWrites(lackedBy: name).isEmpty {
             add(.repeatWrites(name), isReady: isReady, facts)
+        }
+        for remnant in facts.directoryRemnants where keepsWarnings && remnant.unanswered.contains(name) {
+            add(.directoryComparison(at: remnant.node, with: name), facts)
         }
         let isRedone = rows.stage != .redoing && !entries.contains { $0.step.placement == name }
         planSources(of: placement, rows, facts, isReady: isReady && isRedone)

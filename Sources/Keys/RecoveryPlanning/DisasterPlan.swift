@@ -27,6 +27,7 @@ package struct DisasterPlan: Hashable, Sendable {
         planDirectory(facts)
         let hasDirectory = facts.directory.hasMajority && !facts.directory.hasRivalLeaders
         planNodes(facts, isReady: hasDirectory)
+        if hasDirectory { planRevocations(facts, isReady: readySteps.isEmpty && waits.isEmpty) }
         // A disk that is on its way back may have the longest log of any placement.
         let areNodesBack = hasDirectory && readySteps.isEmpty && waits.isEmpty
         for placement in facts.placements where placement.name == facts.orders.placement ?? placement.name {
@@ -49,7 +50,11 @@ package struct DisasterPlan: Hashable, Sendable {
     mutating func add(_ need: PlanNeed) { if !needs.contains(need) { needs.append(need) } }
 
     mutating func add(_ wait: PlanWait, _ facts: DisasterFacts) {
-        if facts.overdueWaits.contains(wait) { add(.stalled(wait)) } else { waits.append(wait) }
+        if facts.overdueWaits.contains(wait) {
+            add(.stalled(wait))
+        } else if !waits.contains(wait) {
+            waits.append(wait)
+        }
     }
 
     // MARK: The directory
@@ -70,6 +75,20 @@ package struct DisasterPlan: Hashable, Sendable {
         let lost = survivor == nil ? facts.nodes.map(\.name).filter { $0 != base.node } : facts.lostVoters(of: group)
         let step = PlanStep.recoverDirectory(at: base.node, isFenced: survivor == nil, givingUp: lost)
         add(step, isReady: waits.isEmpty, facts)
+    }
+
+    /// Each subject has its own step, so that one which is refused holds no other one up.
+    private mutating func planRevocations(_ facts: DisasterFacts, isReady: Bool) {
+        for remnant in facts.directoryRemnants {
+            switch remnant.state {
+            case .notCompared: add(.directoryComparison(at: remnant.node, with: nil), facts)
+            case .unreadable: add(.brokenDirectoryRemnant(file: remnant.file, node: remnant.node))
+            case .compared: break
+            }
+        }
+        for subject in Set(facts.directoryRemnants.flatMap(\.revoked)).sorted() {
+            add(.revoke(subject: subject), isReady: isReady, facts)
+        }
     }
 
     // MARK: Nodes

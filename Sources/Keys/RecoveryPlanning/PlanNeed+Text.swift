@@ -62,6 +62,9 @@ extension PlanNeed {
         case .brokenRemnant(let name, let node):
             return "\(node) cannot read or write its remnant of \(name): keep its disk, and see 'claviger doctor' and "
                 + "the node's log"
+        case .brokenDirectoryRemnant(let file, let node):
+            return "\(node) cannot read what its former replica of the directory had taken away: check 'claviger ca "
+                + "revoked' and the federation's policies, then delete \(file) in its data directory"
         case .laterHistory(let name, let node):
             return "\(node) keeps a later history of \(name) than the one in service: keep its disk, and run 'claviger "
                 + "placement recover \(name) --dry-run', which says how to choose between them"

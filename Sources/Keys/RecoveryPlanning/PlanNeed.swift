@@ -32,6 +32,7 @@ package enum PlanNeed: Hashable, Sendable {
     case naming(String, SourceName)
     case leftover(String, SourceName)
     case brokenRemnant(String, node: String)
+    case brokenDirectoryRemnant(file: String, node: String)
     /// Below feature level `markedHistories`, the node keeps a later history than the one in service.
     case laterHistory(String, node: String)
     case open(String, warnings: UInt64)
@@ -62,7 +63,7 @@ package enum PlanNeed: Hashable, Sendable {
         case .source: "source"
         case .naming: "naming"
         case .leftover: "leftover"
-        case .brokenRemnant: "broken-remnant"
+        case .brokenRemnant, .brokenDirectoryRemnant: "broken-remnant"
         case .laterHistory: "later-history"
         case .open: "open"
         case .stalled: "stalled"
@@ -75,7 +76,9 @@ package enum PlanNeed: Hashable, Sendable {
 
     package var placement: String? {
         switch self {
-        case .startNode, .startNonVoter, .stopFormerDisks, .salvage, .upgradeNode, .setUp, .setClock: nil
+        case .startNode, .startNonVoter, .stopFormerDisks, .salvage, .upgradeNode, .setUp, .setClock,
+            .brokenDirectoryRemnant:
+            nil
         case .network(let name): name
         case .refusal(let step, _): step.placement
         case .stalled(let wait): wait.placement
@@ -93,7 +96,8 @@ package enum PlanNeed: Hashable, Sendable {
         switch self {
         case .startNode(let node, _), .salvage(let node), .upgradeNode(let node), .setClock(let node),
             .brokenRemnant(_, let node), .laterHistory(_, let node), .shares(_, _, let node, _),
-            .startNonVoter(let node), .startFormerHolder(let node, _), .stopFormerDisks(_, let node):
+            .startNonVoter(let node), .startFormerHolder(let node, _), .stopFormerDisks(_, let node),
+            .brokenDirectoryRemnant(_, let node):
             node
         case .refusal(let step, _): step.node
         default: nil

@@ -11,6 +11,8 @@ package enum PlanStep: Hashable, Sendable {
     case fence(node: String)
     /// The successors by the names of the lost nodes.
     case replaceNodes([String: String])
+    /// Repeats a revocation of certificates that only a remnant of the directory has.
+    case revoke(subject: String)
     case adopt(String, at: String)
     /// Leaves the placement in the stage `redoing`, as `restore` does.
     case recover(String, at: String, givingUp: [String])
@@ -31,7 +33,7 @@ package enum PlanStep: Hashable, Sendable {
     /// Nil for a step about the directory or about nodes.
     package var placement: String? {
         switch self {
-        case .recoverDirectory, .rejoinEmpty, .rejoinWithStores, .fence, .replaceNodes: nil
+        case .recoverDirectory, .rejoinEmpty, .rejoinWithStores, .fence, .replaceNodes, .revoke: nil
         case .adopt(let name, _), .recover(let name, _, _), .restore(let name, _, _), .redo(let name),
             .repeatWrites(let name), .noteBackup(let name, _), .merge(let name, _), .discard(let name, _),
             .forgoRestore(let name), .conclude(let name):
@@ -73,6 +75,7 @@ package enum PlanStep: Hashable, Sendable {
         case .rejoinWithStores: "rejoin-with-stores"
         case .fence: "fence"
         case .replaceNodes: "replace-nodes"
+        case .revoke: "revoke"
         case .adopt: "adopt"
         case .recover: "recover"
         case .restore: "restore"
@@ -104,6 +107,7 @@ package enum PlanStep: Hashable, Sendable {
         case .fence(let node): "stop the replicas of \(node), whose disk has another history than its peers"
         case .replaceNodes(let successors):
             "replace " + successors.sorted { $0.key < $1.key }.map { "\($0.key) by \($0.value)" }.listed
+        case .revoke(let subject): "repeat the lost revocation of \(subject)"
         case .adopt(let name, let node): "tell the directory of \(name) as \(node) has it"
         case .recover(let name, let node, let lost): "continue \(name) from \(node)\(Self.text(givingUp: lost))"
         case .restore(let name, let source, let replaces):
@@ -131,10 +135,12 @@ package enum PlanWait: Hashable, Sendable {
     case restart(node: String)
     case remnant(of: String, at: String)
     case comparison(of: String, SourceName)
+    /// The node compares a remnant of the directory with a placement, or for nil with the serving directory.
+    case directoryComparison(at: String, with: String?)
 
     package var placement: String? {
         switch self {
-        case .election(let name): name
+        case .election(let name), .directoryComparison(_, let name): name
         case .joining, .restart: nil
         case .voters(let name), .remnant(let name, _), .comparison(let name, _): name
         }
@@ -153,6 +159,9 @@ package enum PlanWait: Hashable, Sendable {
         case .remnant(let name, let node):
             "\(node) is turning its replica of \(name) into a remnant: if it does not, its log has the cause"
         case .comparison(let name, let source): "a holder of \(name) is comparing \(source.phrase) with the placement"
+        case .directoryComparison(let node, let name):
+            "\(node) is comparing what its former replica of the directory had taken away with "
+                + "\(name ?? "the directory"): if that goes on, check that it reaches the other nodes' peer ports"
         }
     }
 }

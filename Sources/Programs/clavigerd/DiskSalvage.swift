@@ -14,7 +14,7 @@ import Topology
 /// Makes remnants from the data directory of a disk that has turned up. Opening a store or a sealed file writes to it,
 /// so all work is done on a copy in this node's own data directory.
 struct DiskSalvage {
-    private static let folders = ["store", "secrets", RemnantStore.folderName]
+    private static let folders = ["store", "secrets", RemnantStore.folderName, DirectoryRemnantStore.folderName]
     /// How long the seals get to answer.
     private static let sealTimeout = Duration.seconds(60)
 
@@ -43,17 +43,17 @@ struct DiskSalvage {
 
     private func run(into keeper: RemnantKeeper, logger: Logger) async throws {
         let parts: [SalvagedPart]
+        var problems: [String] = []
         do {
             try makeCopy()
             let keyring = try await openSeals()
             defer { keyring.close() }
-            parts = try salvage(into: keeper, under: keyring)
+            parts = try salvage(into: keeper, under: keyring, noting: &problems)
         } catch {
             try removeCopy()
             throw error
         }
         try removeCopy()
-        var problems: [String] = []
         for part in parts {
             switch part.result {
             case .success(let (name, isNew)):
@@ -156,7 +156,9 @@ struct DiskSalvage {
                 + "give this node the passphrase, the HSM or the key service that sealed that disk")
     }
 
-    private func salvage(into keeper: RemnantKeeper, under keyring: Keyring) throws -> [SalvagedPart] {
+    private func salvage(into keeper: RemnantKeeper, under keyring: Keyring, noting problems: inout [String]) throws
+        -> [SalvagedPart]
+    {
         var options = RocksDBStoreOptions()
         // A store that has lost its last writes still has the earlier ones. Damage must show now, as an error.
         options.inspects = true
@@ -168,6 +170,7 @@ struct DiskSalvage {
         guard store.identity?.cluster ?? cluster == cluster else {
             throw NodeFailure("this disk belongs to another federation, which has another name or trust domain")
         }
+        problems += try salvageDirectory(in: store)
         let epochs = try store.identity.map { identity in
             let epochs = try EpochStore(
                 directory: keyring.settings.directory, cluster: cluster, replica: identity.replica.rawValue,
@@ -179,5 +182,20 @@ struct DiskSalvage {
         }
         let remnants = try RemnantStore(data: copy, cluster: cluster, seal: keyring)
         return try keeper.salvage(replicasIn: store, under: epochs, remnantsIn: remnants)
+    }
+
+    /// Returns what was not salvaged, which holds no other part up.
+    private func salvageDirectory(in store: RocksDBStore) throws -> [String] {
+        let own = DirectoryRemnantStore(data: settings.data)
+        let other = DirectoryRemnantStore(data: copy)
+        var problems: [String] = []
+        func salvage(_ subject: String, by work: () throws -> Void) {
+            do { try work() } catch { problems.append("\(subject) was not salvaged (\(error))") }
+        }
+        salvage("the replica of the directory") { try own.keep(replicaIn: store) }
+        for name in try other.list() {
+            salvage("\(DirectoryRemnantStore.folderName)/\(name)") { try own.copy(name, from: other) }
+        }
+        return problems
     }
 }

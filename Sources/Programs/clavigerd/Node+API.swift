@@ -82,13 +82,14 @@ extension Node {
 
     static func federationHandlers(
         _ settings: NodeSettings, federation: FederationService, runner: CallRunner, certificateEnd: CertificateEnd,
-        reporter: HealthReporter, remnants: RemnantKeeper
+        reporter: HealthReporter, remnants: RemnantKeeper, directoryRemnants: DirectoryRemnantKeeper
     ) -> [any NativeHandler] {
         let handler = FederationHandler(
             federation: federation, version: version, startedAt: wallClock(), isDraining: { runner.isDraining },
             certificateEnds: { certificateEnd.milliseconds }, host: { hostState(settings, federation.core.cluster) },
             health: { reporter.report(for: $0, under: $1, groups: $2) },
-            remnants: { await Claviger_V1_RemnantStatus.all(of: remnants) })
+            remnants: { await Claviger_V1_RemnantStatus.all(of: remnants) },
+            directoryRemnants: { await Claviger_V1_DirectoryRemnantStatus.all(of: directoryRemnants) })
         return [handler]
     }
 

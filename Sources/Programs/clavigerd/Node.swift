@@ -103,7 +103,7 @@ final class Node: Sendable {
         handlers += Self.callerHandlers(settings, core: core, admission: admission)
         handlers += Self.federationHandlers(
             settings, federation: federation, runner: runner, certificateEnd: certificateEnd, reporter: reporter,
-            remnants: controllers.remnants)
+            remnants: controllers.remnants, directoryRemnants: controllers.directoryRemnants)
         partners = PartnerAdmission(trustDomain: expected.trustDomain, core: core)
         server = Self.server(
             of: Self.services(handlers, crypto: keys.crypto, core: core, runner: runner, reporter: reporter), settings,

@@ -20,6 +20,7 @@ struct NodeControllers: Sendable {
     let directory: DirectoryController
     let placements: PlacementController
     let remnants: RemnantKeeper
+    let directoryRemnants: DirectoryRemnantKeeper
     let epochs: EpochKeyDistributor
     let rotations: RotationController
     let lifecycle: LifecycleController
@@ -54,6 +55,9 @@ struct NodeControllers: Sendable {
             observe: Self.reporter("lease sweeper", to: logger, core.failures))
         remnants = RemnantKeeper(core: core, store: resources.remnants, keys: resources.nodeKeys) { problem in
             core.failures.report(problem, during: "remnant keeper")
+        }
+        directoryRemnants = DirectoryRemnantKeeper(core: core, store: DirectoryRemnantStore(data: settings.data)) {
+            core.failures.report($0, during: "remnant keeper")
         }
         placements = PlacementController(core: core, remnants: remnants) { placement in
             logger.notice("replica and epoch keys wiped", metadata: [LogKey.placement: "\(placement)"])
@@ -116,6 +120,7 @@ struct NodeControllers: Sendable {
             group.addTask { await directory.run() }
             group.addTask { await placements.run() }
             group.addTask { await remnants.run() }
+            group.addTask { await directoryRemnants.run() }
             group.addTask { await epochs.run() }
             group.addTask { await rotations.run() }
             group.addTask { await lifecycle.run() }

@@ -5,6 +5,7 @@ import FoundationEssentials
 import Glibc
 import KeyCrypto
 import Raft
+import RemnantOperations
 import Sealing
 import ServiceCore
 import Storage
@@ -67,6 +68,14 @@ struct RejoinIdentity {
 
     /// Gives the store and the epoch keys to this incarnation. Each step may be repeated.
     func takeOver(_ store: RocksDBStore, of identity: StoreIdentity, _ settings: NodeSettings, seal: Keyring) throws {
+        do {
+            try DirectoryRemnantStore(data: settings.data).keep(replicaIn: store)
+        } catch {
+            throw NodeFailure(
+                "the revocations in this disk's replica of the directory cannot be kept (\(error)): check the free "
+                    + "space in \(settings.data). If the disk is damaged, move its data directory to OLD, and start "
+                    + "the node with '--salvage OLD'")
+        }
         try FenceFacts.prepareRejoin(of: store, directory: GroupID.directory)
         let next = ReplicaID(node: identity.node, incarnation: incarnation)
         try NodeSecrets.open(seal) { () throws(CryptoError) in

@@ -34,6 +34,29 @@ package struct Revocation: Hashable, Sendable {
     }
 }
 
+/// A revocation that an operator has ended. A disk of another history must not bring it back.
+package struct Lift: Hashable, Sendable {
+    /// The most that a directory remembers. The oldest goes first.
+    package static let most = 128
+
+    package let subject: String
+    package let place: TrailPlace
+
+    package init(subject: String, place: TrailPlace) {
+        self.subject = subject
+        self.place = place
+    }
+}
+
+extension ClusterRecord {
+    /// Notes that the last write has lifted the subject's revocation.
+    mutating func noteLift(of subject: String) {
+        guard let place = trail.end else { return }
+        let others = lifts.filter { !NameRules.same($0.subject, subject) }
+        lifts = (others + [Lift(subject: subject, place: place)]).suffix(Lift.most)
+    }
+}
+
 extension DirectoryStateMachine {
     static func revoke<Table: DirectoryTable>(
         _ subject: String, reason: String, after last: String, record: ClusterRecord, in table: inout Table

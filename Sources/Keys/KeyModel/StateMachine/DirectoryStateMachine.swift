@@ -29,6 +29,7 @@ package enum DirectoryStateMachine {
             let outcome = try dispatch(command, in: &table, enforcement)
             if var record = table.cluster(), record.featureLevel >= FeatureLevel.markedHistories {
                 record.noteWrite(by: command.header, at: position)
+                if case .unrevoke(let subject) = command.body { record.noteLift(of: subject) }
                 table.setCluster(record)
             }
             return outcome

@@ -68,6 +68,8 @@ package struct ClusterRecord: Hashable, Sendable {
     package var earlierMarks = Trail()
     package var trailHead: TrailHead?
     package var succession = Succession()
+    /// The latest of each subject, oldest first.
+    package var lifts: [Lift] = []
 
     package init(
         cluster: [UInt8], operators: [String], nextGroup: UInt64 = 2, clock: Int64,

@@ -104,6 +104,7 @@ extension ClusterRecord: StoredRow {
         earlierMarks = try Trail(proto.earlierMarks)
         if proto.hasTrailHead { trailHead = try TrailHead(proto.trailHead) }
         succession = try Succession(proto.succession)
+        lifts = try proto.lifts.map(Lift.init)
     }
 
     package var proto: ProtoClusterRow {
@@ -122,6 +123,7 @@ extension ClusterRecord: StoredRow {
         if earlierMarks != Trail() { row.earlierMarks = earlierMarks.proto }
         if let trailHead { row.trailHead = trailHead.proto }
         if succession != Succession() { row.succession = succession.proto }
+        row.lifts = lifts.map(\.proto)
         // The first level is not written: programs that know no other read these rows too.
         if featureLevel != FeatureLevel.first { row.featureLevel = featureLevel }
         return row

@@ -3426,11 +3426,65 @@ package nonisolated struct ProtoClusterRow: @unchecked Sendable {
   /// Clears the value of `succession`. Subsequent reads from it will return its default value.
   package mutating func clearSuccession() {_uniqueStorage()._succession = nil}
 
+  package var lifts: [ProtoLiftRow] {
+    get {_storage._lifts}
+    set {_uniqueStorage()._lifts = newValue}
+  }
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
 
   fileprivate var _storage = _StorageClass.defaultInstance
+}
+
+package nonisolated struct ProtoLiftRow: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var subject: String = String()
+
+  package var place: ProtoTrailPlaceRow {
+    get {_place ?? ProtoTrailPlaceRow()}
+    set {_place = newValue}
+  }
+  /// Returns true if `place` has been explicitly set.
+  package var hasPlace: Bool {self._place != nil}
+  /// Clears the value of `place`. Subsequent reads from it will return its default value.
+  package mutating func clearPlace() {self._place = nil}
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _place: ProtoTrailPlaceRow? = nil
+}
+
+/// A file in a node's folder directory-remnants.
+package nonisolated struct ProtoDirectoryRemnantRow: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var trail: ProtoTrailRow {
+    get {_trail ?? ProtoTrailRow()}
+    set {_trail = newValue}
+  }
+  /// Returns true if `trail` has been explicitly set.
+  package var hasTrail: Bool {self._trail != nil}
+  /// Clears the value of `trail`. Subsequent reads from it will return its default value.
+  package mutating func clearTrail() {self._trail = nil}
+
+  package var revocations: [ProtoRevocationRow] = []
+
+  package var writes: [ProtoLostWriteRow] = []
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _trail: ProtoTrailRow? = nil
 }
 
 package nonisolated struct ProtoSuccessionRow: Sendable {
@@ -9704,7 +9758,7 @@ nonisolated extension ProtoRevocationRow: SwiftProtobuf.Message, SwiftProtobuf._
 
 nonisolated extension ProtoClusterRow: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".ClusterRow"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}cluster\0\u{1}operators\0\u{3}next_group\0\u{1}clock\0\u{3}feature_level\0\u{1}voters\0\u{2}\"revocations\0\u{1}lineage\0\u{3}lost_stores\0\u{3}restoring_policies\0\u{3}first_lineage\0\u{1}recoveries\0\u{4}\u{5}earlier_marks\0\u{3}trail_head\0\u{1}succession\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}cluster\0\u{1}operators\0\u{3}next_group\0\u{1}clock\0\u{3}feature_level\0\u{1}voters\0\u{2}\"revocations\0\u{1}lineage\0\u{3}lost_stores\0\u{3}restoring_policies\0\u{3}first_lineage\0\u{1}recoveries\0\u{4}\u{5}earlier_marks\0\u{3}trail_head\0\u{1}succession\0\u{1}lifts\0")
 
   fileprivate class _StorageClass {
     var _cluster: Data = Data()
@@ -9722,6 +9776,7 @@ nonisolated extension ProtoClusterRow: SwiftProtobuf.Message, SwiftProtobuf._Mes
     var _earlierMarks: ProtoTrailRow? = nil
     var _trailHead: ProtoMarkRow? = nil
     var _succession: ProtoSuccessionRow? = nil
+    var _lifts: [ProtoLiftRow] = []
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -9747,6 +9802,7 @@ nonisolated extension ProtoClusterRow: SwiftProtobuf.Message, SwiftProtobuf._Mes
       _earlierMarks = source._earlierMarks
       _trailHead = source._trailHead
       _succession = source._succession
+      _lifts = source._lifts
     }
   }
 
@@ -9780,6 +9836,7 @@ nonisolated extension ProtoClusterRow: SwiftProtobuf.Message, SwiftProtobuf._Mes
         case 50: try { try decoder.decodeSingularMessageField(value: &_storage._earlierMarks) }()
         case 51: try { try decoder.decodeSingularMessageField(value: &_storage._trailHead) }()
         case 52: try { try decoder.decodeSingularMessageField(value: &_storage._succession) }()
+        case 53: try { try decoder.decodeRepeatedMessageField(value: &_storage._lifts) }()
         default: break
         }
       }
@@ -9837,6 +9894,9 @@ nonisolated extension ProtoClusterRow: SwiftProtobuf.Message, SwiftProtobuf._Mes
       try { if let v = _storage._succession {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 52)
       } }()
+      if !_storage._lifts.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._lifts, fieldNumber: 53)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -9861,10 +9921,94 @@ nonisolated extension ProtoClusterRow: SwiftProtobuf.Message, SwiftProtobuf._Mes
         if _storage._earlierMarks != rhs_storage._earlierMarks {return false}
         if _storage._trailHead != rhs_storage._trailHead {return false}
         if _storage._succession != rhs_storage._succession {return false}
+        if _storage._lifts != rhs_storage._lifts {return false}
         return true
       }
       if !storagesAreEqual {return false}
     }
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension ProtoLiftRow: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".LiftRow"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}subject\0\u{1}place\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.subject) }()
+      case 2: try { try decoder.decodeSingularMessageField(value: &self._place) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if !self.subject.isEmpty {
+      try visitor.visitSingularStringField(value: self.subject, fieldNumber: 1)
+    }
+    try { if let v = self._place {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
+    } }()
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: ProtoLiftRow, rhs: ProtoLiftRow) -> Bool {
+    if lhs.subject != rhs.subject {return false}
+    if lhs._place != rhs._place {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension ProtoDirectoryRemnantRow: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".DirectoryRemnantRow"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}trail\0\u{1}revocations\0\u{1}writes\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularMessageField(value: &self._trail) }()
+      case 2: try { try decoder.decodeRepeatedMessageField(value: &self.revocations) }()
+      case 3: try { try decoder.decodeRepeatedMessageField(value: &self.writes) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    try { if let v = self._trail {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
+    } }()
+    if !self.revocations.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.revocations, fieldNumber: 2)
+    }
+    if !self.writes.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.writes, fieldNumber: 3)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: ProtoDirectoryRemnantRow, rhs: ProtoDirectoryRemnantRow) -> Bool {
+    if lhs._trail != rhs._trail {return false}
+    if lhs.revocations != rhs.revocations {return false}
+    if lhs.writes != rhs.writes {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -51,12 +51,9 @@ package struct FinalRows: Sendable {
         let rows = try CopiedRows(state.snapshot)
         replica.didLoad(rows, at: state.applied)
         var transaction = TableTransaction(rows)
-        for entry in state.tail where entry.kind == .normal && !entry.payload.isEmpty {
-            guard let (envelope, body) = ProposalEnvelope.decode(entry.payload) else {
-                throw CodecError("entry \(entry.index.rawValue) has an unknown format")
-            }
-            guard envelope.kind == .command else { continue }
-            if case .halt(let reason) = replica.apply(Array(body), at: entry.position, to: &transaction) {
+        for entry in state.tail {
+            guard let body = try entry.command() else { continue }
+            if case .halt(let reason) = replica.apply(body, at: entry.position, to: &transaction) {
                 throw CodecError(reason)
             }
         }
@@ -69,6 +66,40 @@ package struct FinalRows: Sendable {
         logStart = image.history.trail.lastWrite(before: state.entries)
         let earlier = try state.snapshot.flatMap { [image] in image.hasStoredBodies ? try SnapshotBodySource($0) : nil }
         runs = BackupRuns(of: image, issued: image, bodies: FinalBodies(changes, over: earlier))
+    }
+}
+
+extension DirectoryRemnant {
+    /// Applies the log's tail to a copy of the directory's rows. Nil if the replica never had a federation.
+    package init?(of state: ReplicaState) throws {
+        let replica = DirectoryReplica()
+        let rows = try CopiedRows(state.snapshot)
+        replica.didLoad(rows, at: state.applied)
+        var transaction = TableTransaction(rows)
+        var log: [(command: DirectoryCommand, term: UInt64, index: UInt64)] = []
+        for entry in state.entries {
+            guard let body = try entry.command() else { continue }
+            log.append((try DirectoryCommandCodec.decode(body), entry.term.rawValue, entry.index.rawValue))
+            guard entry.index > state.applied.index else { continue }
+            if case .halt(let reason) = replica.apply(body, at: entry.position, to: &transaction) {
+                throw CodecError(reason)
+            }
+        }
+        replica.didCommit(transaction.changes, at: state.tail.last?.position ?? state.applied)
+        if let damage = replica.view.damage { throw CodecError(damage) }
+        guard let record = replica.view.state.cluster else { return nil }
+        self.init(of: record, log: log, logStart: record.trail.lastWrite(before: state.entries))
+    }
+}
+
+extension LogEntry {
+    /// Nil for an entry that the state machine does not see.
+    fileprivate func command() throws(CodecError) -> [UInt8]? {
+        guard kind == .normal, !payload.isEmpty else { return nil }
+        guard let (envelope, body) = ProposalEnvelope.decode(payload) else {
+            throw CodecError("entry \(index.rawValue) has an unknown format")
+        }
+        return envelope.kind == .command ? Array(body) : nil
     }
 }
 

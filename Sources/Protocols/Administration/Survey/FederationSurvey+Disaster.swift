@@ -1,4 +1,5 @@
 import ClientAPI
+import HistoryMessages
 import KeyModel
 package import RecoveryPlanning
 import Verification
@@ -26,6 +27,10 @@ extension FederationSurvey {
             facts.placements.append(placement(described, in: replicas))
         }
         noteForgottenReplicas(in: &facts)
+        for node in facts.nodes where node.state == .member {
+            let kept = answer(of: node.name)?.status.directoryRemnants ?? []
+            facts.directoryRemnants += kept.map { DisasterFacts.DirectoryRemnant($0, at: node.name) }
+        }
         let remnants = federation.nodes.filter(takesPart).flatMap { answer(of: $0.name)?.status.remnants ?? [] }
         let unknown = Set(remnants.map(\.placement)).subtracting(facts.placements.map(\.name) + [""])
         facts.placements += unknown.sorted().map(DisasterFacts.Placement.init)
@@ -141,5 +146,20 @@ extension DisasterFacts.Source {
         self.init(SourceName(remnant: remnant.id, at: node), state, position: position)
         isUnrelated = remnant.isUnrelated
         featureLevel = FeatureLevel.markedHistories
+    }
+}
+
+extension DisasterFacts.DirectoryRemnant {
+    fileprivate init(_ status: Claviger_V1_DirectoryRemnantStatus, at node: String) {
+        let state: State =
+            switch status.standing {
+            case .notCompared: .notCompared
+            case .compared: .compared
+            case .unreadable, .UNRECOGNIZED: .unreadable
+            }
+        self.init(at: node, file: status.file, state)
+        revoked = status.revoked
+        unanswered = status.unanswered
+        for lacked in status.warnings { writes[lacked.placement] = lacked.writes.compactMap(LostWrite.init(_:)) }
     }
 }

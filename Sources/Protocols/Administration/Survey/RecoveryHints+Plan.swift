@@ -23,6 +23,12 @@ extension RecoveryHints {
             findings.append(
                 Self.finding(.failure, about: step.placement, "the plan is to \(step.text)", advice: advice))
         }
+        for wait in plan.waits {
+            // Until the comparison ends, nobody knows whether a revoked certificate works again.
+            guard case .directoryComparison(let node, let placement) = wait else { continue }
+            let text = "\(node) has not compared its former replica of the directory yet"
+            findings.append(Self.finding(.failure, about: placement, text, advice: wait.text))
+        }
         for need in plan.needs where !Self.hasOtherFinding(need, facts) {
             // The released `--redo` opens a placement in spite of its warnings, and the doctor passed after that.
             let isOpen = facts.placements.contains { $0.name == need.placement && $0.rows?.stage == nil }

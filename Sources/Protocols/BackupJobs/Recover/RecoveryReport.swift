@@ -112,7 +112,8 @@ extension DisasterPlan {
 extension PlanStep {
     /// Whether the other step does all that this one does. The directory's recovery fences nodes for placements too.
     func isCovered(by other: PlanStep) -> Bool {
-        kind == other.kind && placement == other.placement && node == other.node && source == other.source
+        if case .revoke = self { return self == other }
+        return kind == other.kind && placement == other.placement && node == other.node && source == other.source
             && fencedNodes.allSatisfy(other.fencedNodes.contains)
     }
 }

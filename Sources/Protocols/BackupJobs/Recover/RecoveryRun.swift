@@ -134,7 +134,7 @@ package final class RecoveryRun {
 
     /// Nil if the step has failed. One that goes on failing, or has no effect, becomes an obstacle.
     private func attempt(_ step: PlanStep, with steps: RecoverySteps, isRehearsal: Bool) async -> StepResult? {
-        let patience = step.placement == nil && step.node == nil ? Self.patienceWithMoves : inputs.patience
+        let patience = if case .replaceNodes = step { Self.patienceWithMoves } else { inputs.patience }
         if let former = attempts[step], former.lastEnded - former.firstEnded > patience {
             obstacles[step] = .refusal(step, detail: former.failure ?? "it has no effect: see the logs of the nodes")
             return nil
@@ -184,13 +184,6 @@ package final class RecoveryRun {
                     "no audit export has records of \(placement), so what only lost disks had disabled or revoked "
                         + "works again: if you find exports, run the command again with --audit")
             }
-        }
-        let returned = done.compactMap { if case .rejoinWithStores(let node) = $0 { node } else { nil } }
-        if !returned.isEmpty {
-            caveats.append(
-                "a merge does not cover the directory: to repeat the revocations of certificates that only "
-                    + "\(returned.joined(separator: ", ")) knew of, export their audit logs, and pass those with --audit"
-            )
         }
         return RecoveryReport(plan, done: done, lost: lost, merges: merges, caveats: caveats)
     }

@@ -58,6 +58,7 @@ struct RecoverySteps {
             case .rejoinEmpty(let node): _ = try await client.rejoinNode(node, keepingStores: false)
             case .rejoinWithStores(let node): _ = try await client.rejoinNode(node, keepingStores: true)
             case .fence(let node): try await client.fenceNode(node)
+            case .revoke(let subject): try await revoke(subject)
             case .adopt(let name, let node): try await adopt(name, at: node)
             case .redo(let name):
                 let evidence = try collector.evidence(of: name)
@@ -67,7 +68,7 @@ struct RecoverySteps {
                 let history = KnownHistory(try await client.history(of: name))
                 let writes = try collector.evidence(of: name).lostWrites(
                     beside: history, directory: picture.directoryTrail)
-                try await client.repeat(writes, in: name)
+                try await client.repeat(writes + picture.facts.directoryWrites(lackedBy: name), in: name)
                 _ = try await PlacementOpening(client, name, collector.evidence(of: name)).revokeCertificates()
             case .noteBackup(let name, let backup): try await note(backup, of: name)
             case .forgoRestore(let name): try await client.forgoRestore(of: name)
@@ -81,10 +82,21 @@ struct RecoverySteps {
     }
 
     private func lostWrites(of placement: String) throws -> StepResult {
-        guard let history = picture.histories[placement] else { return StepResult() }
-        let changes = try collector.evidence(of: placement).lostChanges(
-            beside: history, directory: picture.directoryTrail)
-        return StepResult(details: changes.isEmpty ? "" : LostChange.briefTable(changes))
+        let evidence = try collector.evidence(of: placement)
+        let changes =
+            picture.histories[placement].map { evidence.lostChanges(beside: $0, directory: picture.directoryTrail) }
+            ?? []
+        let warnings = picture.facts.directoryWrites(lackedBy: placement).map { "warning: lost write: \($0.warning)" }
+        return StepResult(
+            details: ((changes.isEmpty ? [] : [LostChange.briefTable(changes)]) + warnings).joined(separator: "\n"))
+    }
+
+    private func revoke(_ subject: String) async throws {
+        _ = try await client.setRevoked(true, subject: subject, reason: "repeated after a loss")
+        // A node answers once it has the list. One that does not answer here learns of it from the directory.
+        for node in picture.facts.nodes where node.state == .member {
+            _ = try? await client.revocations(node: node.name, timeout: .seconds(3))
+        }
     }
 
     // MARK: Groups

@@ -872,6 +872,11 @@ package nonisolated struct Claviger_V1_NodeStatusResponse: @unchecked Sendable {
     set {_uniqueStorage()._remnants = newValue}
   }
 
+  package var directoryRemnants: [Claviger_V1_DirectoryRemnantStatus] {
+    get {_storage._directoryRemnants}
+    set {_uniqueStorage()._directoryRemnants = newValue}
+  }
+
   /// Absent unless the node is fenced, and before version 0.4.
   package var fencedDisk: Claviger_V1_FencedDisk {
     get {_storage._fencedDisk ?? Claviger_V1_FencedDisk()}
@@ -2305,7 +2310,7 @@ nonisolated extension Claviger_V1_HealthSeal: SwiftProtobuf.Message, SwiftProtob
 
 nonisolated extension Claviger_V1_NodeStatusResponse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".NodeStatusResponse"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}node\0\u{1}region\0\u{1}version\0\u{3}is_sealed\0\u{3}is_draining\0\u{1}started\0\u{1}groups\0\u{3}isolated_seconds\0\u{3}highest_feature_level\0\u{3}certificate_ends\0\u{1}fence\0\u{2}\u{9}incarnation\0\u{1}health\0\u{1}remnants\0\u{3}last_federation\0\u{4}\u{7}fenced_disk\0\u{2}\u{1e}host\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}node\0\u{1}region\0\u{1}version\0\u{3}is_sealed\0\u{3}is_draining\0\u{1}started\0\u{1}groups\0\u{3}isolated_seconds\0\u{3}highest_feature_level\0\u{3}certificate_ends\0\u{1}fence\0\u{2}\u{9}incarnation\0\u{1}health\0\u{1}remnants\0\u{3}last_federation\0\u{3}directory_remnants\0\u{4}\u{6}fenced_disk\0\u{2}\u{1e}host\0")
 
   fileprivate class _StorageClass {
     var _node: String = String()
@@ -2322,6 +2327,7 @@ nonisolated extension Claviger_V1_NodeStatusResponse: SwiftProtobuf.Message, Swi
     var _incarnation: UInt32 = 0
     var _health: Claviger_V1_HealthReport? = nil
     var _remnants: [Claviger_V1_RemnantStatus] = []
+    var _directoryRemnants: [Claviger_V1_DirectoryRemnantStatus] = []
     var _fencedDisk: Claviger_V1_FencedDisk? = nil
     var _lastFederation: Claviger_V1_DescribeFederationResponse? = nil
     var _host: Claviger_V1_Host? = nil
@@ -2349,6 +2355,7 @@ nonisolated extension Claviger_V1_NodeStatusResponse: SwiftProtobuf.Message, Swi
       _incarnation = source._incarnation
       _health = source._health
       _remnants = source._remnants
+      _directoryRemnants = source._directoryRemnants
       _fencedDisk = source._fencedDisk
       _lastFederation = source._lastFederation
       _host = source._host
@@ -2385,6 +2392,7 @@ nonisolated extension Claviger_V1_NodeStatusResponse: SwiftProtobuf.Message, Swi
         case 21: try { try decoder.decodeSingularMessageField(value: &_storage._health) }()
         case 22: try { try decoder.decodeRepeatedMessageField(value: &_storage._remnants) }()
         case 23: try { try decoder.decodeSingularMessageField(value: &_storage._lastFederation) }()
+        case 24: try { try decoder.decodeRepeatedMessageField(value: &_storage._directoryRemnants) }()
         case 30: try { try decoder.decodeSingularMessageField(value: &_storage._fencedDisk) }()
         case 60: try { try decoder.decodeSingularMessageField(value: &_storage._host) }()
         default: break
@@ -2444,6 +2452,9 @@ nonisolated extension Claviger_V1_NodeStatusResponse: SwiftProtobuf.Message, Swi
       try { if let v = _storage._lastFederation {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 23)
       } }()
+      if !_storage._directoryRemnants.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._directoryRemnants, fieldNumber: 24)
+      }
       try { if let v = _storage._fencedDisk {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 30)
       } }()
@@ -2473,6 +2484,7 @@ nonisolated extension Claviger_V1_NodeStatusResponse: SwiftProtobuf.Message, Swi
         if _storage._incarnation != rhs_storage._incarnation {return false}
         if _storage._health != rhs_storage._health {return false}
         if _storage._remnants != rhs_storage._remnants {return false}
+        if _storage._directoryRemnants != rhs_storage._directoryRemnants {return false}
         if _storage._fencedDisk != rhs_storage._fencedDisk {return false}
         if _storage._lastFederation != rhs_storage._lastFederation {return false}
         if _storage._host != rhs_storage._host {return false}

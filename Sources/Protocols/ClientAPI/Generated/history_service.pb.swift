@@ -454,6 +454,83 @@ package nonisolated struct Claviger_V1_RemnantStatus: Sendable {
   fileprivate var _end: Claviger_V1_TrailPlace? = nil
 }
 
+/// What takes access away in a replica of the directory that a node has given up, as far as that is still undone.
+package nonisolated struct Claviger_V1_DirectoryRemnantStatus: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// Within the node's data directory.
+  package var file: String = String()
+
+  package var standing: Claviger_V1_DirectoryRemnantStatus.Standing = .notCompared
+
+  /// The subjects whose revocation the serving directory lacks.
+  package var revoked: [String] = []
+
+  /// The lost writes of which a placement has yet to warn.
+  package var warnings: [Claviger_V1_DirectoryRemnantStatus.Warnings] = []
+
+  /// The placements that have not told which of those they lack.
+  package var unanswered: [String] = []
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package nonisolated enum Standing: SwiftProtobuf.Enum, Swift.CaseIterable {
+    package typealias RawValue = Int
+    case notCompared // = 0
+    case compared // = 1
+    case unreadable // = 2
+    case UNRECOGNIZED(Int)
+
+    package init() {
+      self = .notCompared
+    }
+
+    package init?(rawValue: Int) {
+      switch rawValue {
+      case 0: self = .notCompared
+      case 1: self = .compared
+      case 2: self = .unreadable
+      default: self = .UNRECOGNIZED(rawValue)
+      }
+    }
+
+    package var rawValue: Int {
+      switch self {
+      case .notCompared: return 0
+      case .compared: return 1
+      case .unreadable: return 2
+      case .UNRECOGNIZED(let i): return i
+      }
+    }
+
+    // The compiler won't synthesize support with the UNRECOGNIZED case.
+    package static let allCases: [Claviger_V1_DirectoryRemnantStatus.Standing] = [
+      .notCompared,
+      .compared,
+      .unreadable,
+    ]
+
+  }
+
+  package nonisolated struct Warnings: Sendable {
+    // SwiftProtobuf.Message conformance is added in an extension below. See the
+    // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+    // methods supported on all messages.
+
+    package var placement: String = String()
+
+    package var writes: [Claviger_V1_RepeatWritesRequest.Write] = []
+
+    package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+    package init() {}
+  }
+
+  package init() {}
+}
+
 // MARK: - Code below here is support for the SwiftProtobuf runtime.
 
 fileprivate nonisolated let _protobuf_package = "claviger.v1"
@@ -1074,4 +1151,93 @@ nonisolated extension Claviger_V1_RemnantStatus: SwiftProtobuf.Message, SwiftPro
 
 nonisolated extension Claviger_V1_RemnantStatus.Standing: SwiftProtobuf._ProtoNameProviding {
   package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0NOT_COMPARED\0\u{1}SETTLED\0\u{1}SOURCE\0\u{1}UNKNOWN\0\u{1}PARTLY_MERGED\0\u{1}UNREADABLE\0\u{1}UNWRITTEN\0")
+}
+
+nonisolated extension Claviger_V1_DirectoryRemnantStatus: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".DirectoryRemnantStatus"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}file\0\u{1}standing\0\u{1}revoked\0\u{1}warnings\0\u{1}unanswered\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.file) }()
+      case 2: try { try decoder.decodeSingularEnumField(value: &self.standing) }()
+      case 3: try { try decoder.decodeRepeatedStringField(value: &self.revoked) }()
+      case 4: try { try decoder.decodeRepeatedMessageField(value: &self.warnings) }()
+      case 5: try { try decoder.decodeRepeatedStringField(value: &self.unanswered) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.file.isEmpty {
+      try visitor.visitSingularStringField(value: self.file, fieldNumber: 1)
+    }
+    if self.standing != .notCompared {
+      try visitor.visitSingularEnumField(value: self.standing, fieldNumber: 2)
+    }
+    if !self.revoked.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.revoked, fieldNumber: 3)
+    }
+    if !self.warnings.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.warnings, fieldNumber: 4)
+    }
+    if !self.unanswered.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.unanswered, fieldNumber: 5)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Claviger_V1_DirectoryRemnantStatus, rhs: Claviger_V1_DirectoryRemnantStatus) -> Bool {
+    if lhs.file != rhs.file {return false}
+    if lhs.standing != rhs.standing {return false}
+    if lhs.revoked != rhs.revoked {return false}
+    if lhs.warnings != rhs.warnings {return false}
+    if lhs.unanswered != rhs.unanswered {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Claviger_V1_DirectoryRemnantStatus.Standing: SwiftProtobuf._ProtoNameProviding {
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0NOT_COMPARED\0\u{1}COMPARED\0\u{1}UNREADABLE\0")
+}
+
+nonisolated extension Claviger_V1_DirectoryRemnantStatus.Warnings: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = Claviger_V1_DirectoryRemnantStatus.protoMessageName + ".Warnings"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}placement\0\u{1}writes\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.placement) }()
+      case 2: try { try decoder.decodeRepeatedMessageField(value: &self.writes) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.placement.isEmpty {
+      try visitor.visitSingularStringField(value: self.placement, fieldNumber: 1)
+    }
+    if !self.writes.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.writes, fieldNumber: 2)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Claviger_V1_DirectoryRemnantStatus.Warnings, rhs: Claviger_V1_DirectoryRemnantStatus.Warnings) -> Bool {
+    if lhs.placement != rhs.placement {return false}
+    if lhs.writes != rhs.writes {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
 }

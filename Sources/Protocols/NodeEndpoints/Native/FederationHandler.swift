@@ -45,6 +45,7 @@ package struct FederationHandler: NativeHandler {
     private let host: @Sendable () -> HostState
     private let health: Reporter
     private let remnants: @Sendable () async -> [Claviger_V1_RemnantStatus]
+    private let directoryRemnants: @Sendable () async -> [Claviger_V1_DirectoryRemnantStatus]
 
     /// - Parameter certificateEnds: when the node's certificate runs out, in milliseconds since 1970.
     package init(
@@ -52,7 +53,8 @@ package struct FederationHandler: NativeHandler {
         isDraining: @escaping @Sendable () -> Bool, certificateEnds: @escaping @Sendable () -> Int64 = { 0 },
         host: @escaping @Sendable () -> HostState = { HostState() },
         health: @escaping Reporter = { _, _, _ in nil },
-        remnants: @escaping @Sendable () async -> [Claviger_V1_RemnantStatus] = { [] }
+        remnants: @escaping @Sendable () async -> [Claviger_V1_RemnantStatus] = { [] },
+        directoryRemnants: @escaping @Sendable () async -> [Claviger_V1_DirectoryRemnantStatus] = { [] }
     ) {
         self.federation = federation
 
@@ -63,6 +65,7 @@ package struct FederationHandler: NativeHandler {
         self.host = host
         self.health = health
         self.remnants = remnants
+        self.directoryRemnants = directoryRemnants
     }
 
     package func exemptions(of method: String) -> ServedOperation.Exemptions {
@@ -255,7 +258,9 @@ package struct FederationHandler: NativeHandler {
         reply.host = Claviger_V1_Host(host())
         reply.incarnation = UInt32(federation.incarnation)
         if let disk = federation.fencedDisk { reply.fencedDisk = disk.message }
+        async let keptOfDirectory = directoryRemnants()
         reply.remnants = await remnants()
+        reply.directoryRemnants = await keptOfDirectory
         let groups = await federation.groups()
         reply.groups = groups.map { group in
             var message = group.message

@@ -44,3 +44,29 @@ extension Claviger_V1_RemnantStatus {
         if let place = manifest.trail?.end { end = place.message }
     }
 }
+
+extension Claviger_V1_DirectoryRemnantStatus {
+    /// The node's remnants of the directory after a fresh review, unless that takes long.
+    package static func all(of keeper: DirectoryRemnantKeeper) async -> [Self] {
+        await keeper.reports(within: .milliseconds(500)).map(Self.init)
+    }
+
+    private init(file: String, _ review: DirectoryRemnantKeeper.Standing) {
+        self.init()
+        self.file = file
+        switch review {
+        case .notCompared: standing = .notCompared
+        case .unreadable: standing = .unreadable
+        case .compared(let verdict):
+            standing = .compared
+            revoked = verdict.revocations.map(\.subject)
+            unanswered = verdict.unanswered.map(\.rawValue)
+            warnings = verdict.writes.sorted { $0.key < $1.key }.map { placement, writes in
+                var lacked = Warnings()
+                lacked.placement = placement.rawValue
+                lacked.writes = writes.map(\.message)
+                return lacked
+            }
+        }
+    }
+}

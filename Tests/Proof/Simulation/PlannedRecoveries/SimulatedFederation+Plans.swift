@@ -108,7 +108,7 @@ extension SimulatedFederation {
             guard let named, isAhead(named) else { return checker.fail("I95", "a plan would \(step.text)") }
             events.note(.divergedNodeFenced)
             enterFence(named, because: "fenced: a replica contradicts its group")
-        case .replaceNodes, .adopt, .forgoRestore: checker.fail("I95", "a plan would \(step.text)")
+        case .replaceNodes, .revoke, .adopt, .forgoRestore: checker.fail("I95", "a plan would \(step.text)")
         }
     }
 
