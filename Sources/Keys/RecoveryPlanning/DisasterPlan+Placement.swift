@@ -43,14 +43,16 @@ extension DisasterPlan {
         let group = placement.group
         if facts.canElect(group) { return add(.election(name), facts) }
         let survivors = facts.survivors(of: group).map(\.node)
+        let canFound = (placement.holders + placement.nonVoters).allSatisfy { facts.node($0)?.takesPart == true }
         let returning = entries.map(\.step).filter { $0.kind == PlanStep.rejoinWithStores(node: "").kind }
         if let best = facts.replicas(of: group, at: survivors + returning.compactMap(\.node)).first {
             let lost = Set(facts.lostVoters(of: group) + placement.holders + placement.nonVoters)
                 .filter { facts.node($0)?.state == .silent }
             add(.recover(name, at: best.node, givingUp: lost.sorted()), isReady: isReady, facts)
         } else if let base = base(among: placement.sources.filter { $0.state != .broken }, facts) {
-            let isPossible = (placement.holders + placement.nonVoters).allSatisfy { facts.node($0)?.takesPart == true }
-            restore(placement, from: base, replaces: false, facts, isReady: isReady && isPossible)
+            restore(placement, from: base, replaces: false, facts, isReady: isReady && canFound)
+        } else if facts.orders.base == .serving {
+            add(.startEmpty(name), isReady: isReady && canFound, facts)
         } else if facts.directory.hasMajority || !entries.isEmpty {
             add(.backups(name))
         }

@@ -44,8 +44,8 @@ extension PlanNeed {
                 + "run 'claviger topology apply FILE'"
         case .backups(let name):
             return "no node that answers has the former keys of \(name): start a node with a disk that has them, or "
-                + "run 'claviger recover --backups LOCATION'. If the placement serves, 'claviger recover \(name) "
-                + "--from serving' goes on without them"
+                + "run 'claviger recover --backups LOCATION'. To give them up and go on without them, run "
+                + "'claviger recover \(name) --from serving'"
         case .base(let name, let sources):
             return "\(name) shares no history with \(sources.map(\.phrase).listed): choose whose policies and names "
                 + "count with 'claviger recover \(name) --from \(sources.first?.description ?? "SOURCE")' or "

@@ -27,6 +27,8 @@ package enum PlanStep: Hashable, Sendable {
     case discard(String, SourceName)
     /// Goes on without the keys that the placement had in the lost federation.
     case forgoRestore(String)
+    /// Goes on without anything of a placement whose replicas are all lost.
+    case startEmpty(String)
     /// Opens the placement, unless a lost write may have taken access away.
     case conclude(String)
 
@@ -36,7 +38,7 @@ package enum PlanStep: Hashable, Sendable {
         case .recoverDirectory, .rejoinEmpty, .rejoinWithStores, .fence, .replaceNodes, .revoke: nil
         case .adopt(let name, _), .recover(let name, _, _), .restore(let name, _, _), .redo(let name),
             .repeatWrites(let name), .noteBackup(let name, _), .merge(let name, _), .discard(let name, _),
-            .forgoRestore(let name), .conclude(let name):
+            .forgoRestore(let name), .startEmpty(let name), .conclude(let name):
             name
         }
     }
@@ -85,6 +87,7 @@ package enum PlanStep: Hashable, Sendable {
         case .merge: "merge"
         case .discard: "discard"
         case .forgoRestore: "forgo-restore"
+        case .startEmpty: "start-empty"
         case .conclude: "conclude"
         }
     }
@@ -117,6 +120,8 @@ package enum PlanStep: Hashable, Sendable {
         case .merge(let name, let source): "merge the keys and secrets of \(source.phrase) into \(name)"
         case .discard(let name, let source): "give up for good all of \(name) that only \(source.phrase) has"
         case .forgoRestore(let name): "go on without the keys that \(name) had in the lost federation"
+        case .startEmpty(let name):
+            "give up all keys, secrets, policies and approvers that \(name) had, and start it empty"
         case .conclude(let name): "open \(name), unless a lost write may have taken access away"
         }
     }

@@ -37,6 +37,7 @@ struct RemnantFiles: Sendable {
         manifest.index = rows.image.position.index.rawValue
         manifest.trail = rows.trailAsSource
         manifest.logStart = rows.logStart
+        manifest.approvers = rows.image.approvers
         var hash = SHA256()
         try Self.eachPlaintext(of: rows.runs) { hash.update(data: $0) }
         manifest.contents = Hexadecimal.encode(hash.finalize())
@@ -113,8 +114,11 @@ struct RemnantFiles: Sendable {
 
     /// What a placement records of a remnant that cannot be read, so that receipts wait and an operator can discard it.
     func describeUnreadable(_ name: RemnantName) -> Contents {
-        let digest = Array(SHA256.hash(data: (try? store.manifestFile(of: name)) ?? []))
-        let source = MergeSource(SourceName(remnant: name.id, at: core.node), digest: digest, end: nil)
+        let file = (try? store.manifestFile(of: name)) ?? []
+        let digest = Array(SHA256.hash(data: file))
+        var source = MergeSource(SourceName(remnant: name.id, at: core.node), digest: digest, end: nil)
+        // Nothing authenticates them here, but they can only make a discard wait.
+        source.approvers = (try? RemnantManifest(file: file, authenticatedBy: nil))?.approvers ?? ApproverSet()
         return Contents(manifest: nil, source: source, versions: [])
     }
 
@@ -139,6 +143,7 @@ extension RemnantCipher {
     func source(named name: SourceName) -> MergeSource {
         var source = MergeSource(name, digest: Array(SHA256.hash(data: manifestFile)), end: manifest.trail?.end)
         source.generation = manifest.generation
+        source.approvers = manifest.approvers
         return source
     }
 }

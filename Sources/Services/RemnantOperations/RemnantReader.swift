@@ -2,7 +2,6 @@ package import Backup
 import Cluster
 package import KeyCrypto
 package import KeyModel
-import KeyReplication
 import Raft
 import ServiceCore
 
@@ -10,8 +9,6 @@ import ServiceCore
 package struct RemnantReader: Sendable {
     /// The remnant as the placement records it.
     package let source: MergeSource
-    /// Those of the remnant's own rows.
-    package private(set) var approvers = ApproverSet()
 
     private let cipher: RemnantCipher
     private let storedChunk: @Sendable (_ number: Int) async throws -> [UInt8]
@@ -23,11 +20,10 @@ package struct RemnantReader: Sendable {
 
     init(
         _ name: SourceName, _ cipher: RemnantCipher, storedChunk: @escaping @Sendable (Int) async throws -> [UInt8]
-    ) async throws {
+    ) {
         self.cipher = cipher
         self.storedChunk = storedChunk
         source = cipher.source(named: name)
-        approvers = try await readApprovers()
     }
 
     /// The items of one of the manifest's chunks, as `BackupChunks` decodes them.
@@ -40,20 +36,6 @@ package struct RemnantReader: Sendable {
         } catch {
             throw KMSError.unreadable(source.name, because: error)
         }
-    }
-
-    /// Only the ledger and the trail follow the approvers.
-    private func readApprovers() async throws -> ApproverSet {
-        for number in manifest.chunks.indices.reversed() {
-            for (item, _) in try BackupChunks.decode(await plaintext(ofChunk: number)).reversed() {
-                switch item {
-                case .approvers(let approvers): return approvers
-                case .branch, .write, .trail: continue
-                default: return ApproverSet()
-                }
-            }
-        }
-        return ApproverSet()
     }
 }
 

@@ -69,7 +69,7 @@ final class RemnantTransfer: Sendable {
     private func openOwn(_ name: SourceName, of placement: PlacementName) async throws -> RemnantReader {
         let own = try find(name, of: placement)
         let cipher = try await offload(for: placement) { try $0.open(own) }
-        return try await RemnantReader(name, cipher) { [self] number in
+        return RemnantReader(name, cipher) { [self] number in
             try await offload(for: placement) { try $0.chunk(cipher.manifest.chunks[number], of: own) }
         }
     }
@@ -96,7 +96,7 @@ final class RemnantTransfer: Sendable {
             }
             isComplete = count < Self.keysInAnswer
         }
-        return try await RemnantReader(name, RemnantCipher(manifest: file, keys: opened)) { [self] number in
+        return try RemnantReader(name, RemnantCipher(manifest: file, keys: opened)) { [self] number in
             try await ask(owner, for: .chunk, number, of: name, placement)
         }
     }

@@ -117,6 +117,19 @@ extension PeerBodyWriter {
         field(source.digest)
         field((source.end?.text ?? "").utf8)
         number(source.generation)
+        add(source.approvers)
+    }
+
+    private mutating func add(_ approvers: ApproverSet) {
+        number(UInt64(approvers.members.count))
+        for member in approvers.members {
+            field(member.principal.utf8)
+            field(member.publicKey)
+        }
+        number(UInt64(approvers.required))
+        field(approvers.cluster)
+        number(approvers.group)
+        number(approvers.version)
     }
 
     fileprivate mutating func add(_ version: HeldVersion) {
@@ -144,7 +157,22 @@ extension PeerBodyReader {
         var source = MergeSource(
             try remnant(at: node), digest: try field(limit: 32), end: TrailPlace(text: try text(limit: 80)))
         source.generation = try number()
+        source.approvers = try approvers()
         return source
+    }
+
+    private mutating func approvers() throws -> ApproverSet {
+        let count = try number()
+        guard count <= ApproverSet.most else { throw Self.malformed }
+        var approvers = ApproverSet()
+        for _ in 0..<count {
+            approvers.members.append(Approver(principal: try text(limit: 2048), publicKey: try field(limit: 65)))
+        }
+        approvers.required = UInt32(clamping: try number())
+        approvers.cluster = try field(limit: 32)
+        approvers.group = try number()
+        approvers.version = try number()
+        return approvers
     }
 
     fileprivate mutating func versions() throws -> [HeldVersion] {

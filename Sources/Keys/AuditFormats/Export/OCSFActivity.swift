@@ -171,7 +171,7 @@ enum OCSFActivity: Int {
             isRehearsal ? .read : nil
         case .recovery(let recovery): recovery.stage == .planned ? .read : nil
         case .adoptionPlanned: .read
-        case .restoreNoted, .restoreForgone: nil
+        case .restoreNoted, .restoreForgone, .startedEmpty: nil
         case .remnantWritten: .create
         case .remnantErased: .delete
         case .begunWithCutList, .rowsGivenUp, .chunk, .olderDisksTurnedAway, .abandoned, .withLaterChanges,

@@ -1,8 +1,36 @@
+import Bytes
 import FoundationEssentials
 package import KeyModel
 
 /// What a remnant consists of. It names no key and no tenant. Layout: `docs/reference/formats.md`.
 package struct RemnantManifest: Codable, Hashable, Sendable {
+    /// An `ApproverSet` with its bytes in hexadecimal.
+    private struct ApproversText: Codable, Hashable {
+        struct Member: Codable, Hashable { let principal, publicKey: String }
+
+        let members: [Member]
+        let required: UInt32
+        let cluster: String
+        let group, version: UInt64
+
+        init(_ set: ApproverSet) {
+            members = set.members.map { Member(principal: $0.principal, publicKey: Hexadecimal.encode($0.publicKey)) }
+            required = set.required
+            cluster = Hexadecimal.encode(set.cluster)
+            group = set.group
+            version = set.version
+        }
+
+        var set: ApproverSet {
+            var set = ApproverSet(required: required, cluster: Hexadecimal.decode(cluster) ?? [], group: group)
+            set.members = members.map {
+                Approver(principal: $0.principal, publicKey: Hexadecimal.decode($0.publicKey) ?? [])
+            }
+            set.version = version
+            return set
+        }
+    }
+
     private static let newestFormat = 1
 
     package private(set) var format = Self.newestFormat
@@ -23,6 +51,13 @@ package struct RemnantManifest: Codable, Hashable, Sendable {
     package internal(set) var chunks: [String] = []
     private var marks: TrailText?
     private var writesAfter: String?
+    private var guardedBy: ApproversText?
+
+    /// Those of its rows. They stand here too, so that they are known without its keys and chunks.
+    package var approvers: ApproverSet {
+        get { guardedBy?.set ?? ApproverSet() }
+        set { guardedBy = newValue.isEmpty ? nil : ApproversText(newValue) }
+    }
 
     /// Where the rows come from. Nil below feature level `markedHistories`, and for rows without a key or a secret.
     package var trail: Trail? {
@@ -41,10 +76,12 @@ package struct RemnantManifest: Codable, Hashable, Sendable {
         self.time = time
     }
 
-    init(file: [UInt8], authenticatedBy cipher: BackupCipher) throws(BackupError) {
+    /// Without a cipher only the checksum is checked.
+    package init(file: [UInt8], authenticatedBy cipher: BackupCipher?) throws(BackupError) {
         let body = try ManifestFile.body(of: file, authenticatedBy: cipher)
         guard let manifest = try? JSONDecoder().decode(Self.self, from: Data(body)),
-            manifest.format == Self.newestFormat, (manifest.marks == nil) == (manifest.trail == nil)
+            manifest.format == Self.newestFormat, (manifest.marks == nil) == (manifest.trail == nil),
+            manifest.approvers.isWithinLimits
         else { throw BackupError("the manifest is of a format that this version does not know") }
         self = manifest
     }

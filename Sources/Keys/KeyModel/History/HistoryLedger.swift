@@ -1,10 +1,23 @@
 /// What a placement knows of the histories that it has left. From feature level `markedHistories` on.
 package struct HistoryLedger: Hashable, Sendable {
+    /// A key that a merge has begun to add, and whose primary version has yet to come.
+    package struct ArrivingKey: Hashable, Sendable {
+        package let id: KeyID
+        /// How many versions merges have added.
+        package let versions: UInt32
+
+        package init(_ id: KeyID, versions: UInt32) {
+            self.id = id
+            self.versions = versions
+        }
+    }
+
     package static let maximumSources = 256
     package static let maximumBranches = 2048
     package static let maximumPendingSteps = 4096
     package static let maximumWarnings = 256
     package static let maximumReplacedMarks = 256
+    package static let maximumArrivingKeys = 64
 
     /// In the order in which the placement heard of them. A remnant stays until it is erased.
     package var sources: [MergeSource] = []
@@ -22,6 +35,8 @@ package struct HistoryLedger: Hashable, Sendable {
     /// When a restore or a recovery last took the rows back, in milliseconds since 1970; zero for never. No lost
     /// deletion has meant what was written since.
     package var wentBackAt: Int64 = 0
+    /// They let any later merge finish what an interrupted one has begun. The latest is last.
+    package var arrivingKeys: [ArrivingKey] = []
 
     package init() {}
 
@@ -32,6 +47,17 @@ package struct HistoryLedger: Hashable, Sendable {
     package func source(_ name: SourceName) -> MergeSource? { sources.first { $0.name == name } }
     /// Nil if nothing was done about the writes of this mark.
     package func branch(_ mark: MarkID) -> Branch? { branches.last { $0.mark == mark } }
+
+    /// Whether a merge has begun the key, and nobody else has added a version since.
+    package func isArriving(_ key: Key) -> Bool {
+        arrivingKeys.contains { $0.id == key.id && $0.versions == key.versions.count }
+    }
+
+    mutating func note(_ key: Key, isArriving: Bool) {
+        arrivingKeys.removeAll { $0.id == key.id }
+        if isArriving { arrivingKeys.append(ArrivingKey(key.id, versions: UInt32(key.versions.count))) }
+        if arrivingKeys.count > Self.maximumArrivingKeys { arrivingKeys.removeFirst() }
+    }
 
     mutating func change(_ name: SourceName, _ body: (inout MergeSource) -> Void) {
         if let place = sources.firstIndex(where: { $0.name == name }) { body(&sources[place]) }
@@ -62,6 +88,7 @@ package struct HistoryLedger: Hashable, Sendable {
     mutating func forgetRows() {
         branches = []
         pendingSteps = []
+        arrivingKeys = []
         warnings = []
         acknowledged = raised
         for place in sources.indices where sources[place].state != .discarded { sources[place].state = .waiting }

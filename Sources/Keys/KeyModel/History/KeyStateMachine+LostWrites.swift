@@ -65,15 +65,8 @@ extension KeyStateMachine {
             try redo(step.change, index: index, now: now, in: &table)
             return step.change.key == nil ? .made : .pending
         }
-        if case .changeVersion(let id, nil, let kind, let time) = step.change, kind != .destroyed {
-            // A change of the whole key has not meant the versions that were made after it.
-            for version in key.versions where version.createdAt <= time {
-                try redo(.changeVersion(id, version.number, kind, at: time), index: index, now: now, in: &table)
-            }
-            return .made
-        }
-        guard let change = step.change(in: key) else { return .pending }
-        try redo(change, index: index, now: now, in: &table)
+        guard let changes = step.changes(in: key) else { return .pending }
+        for change in changes { try redo(change, index: index, now: now, in: &table) }
         return .made
     }
 }

@@ -38,10 +38,11 @@ extension KeyStateMachine {
         case .giveWay(let name, _): try giveWay(to: name, attempt: gate.index, in: &table)
         case .beginMerge(let name, _):
             let permit = MergeSource.Permit(requester: principal, grantedAt: now)
-            changeLedger(in: &table) { $0.change(name) { $0.permit = permit } }
+            changeLedger(in: &table) { $0.change(name) { $0.grant(permit) } }
         case .finishMerge(let name, let trail, let isComplete):
             try permittedSource(name, for: principal, now: now, in: &table)
             try settle(name, as: isComplete ? .merged : .partlyMerged, trail: trail, in: &table)
+            changeLedger(in: &table) { $0.change(name) { $0.permits.removeAll { $0.requester == principal } } }
         case .discard(let name, _): try settle(name, as: .discarded, trail: Trail(), in: &table)
         }
         return .accepted
@@ -81,7 +82,9 @@ extension KeyStateMachine {
     static func permittedSource<Table: KeyTable>(
         _ name: SourceName, for principal: String, now: Int64, in table: inout Table
     ) throws(Refusal) -> MergeSource {
-        guard let source = table.ledger().source(name), source.permit?.isInForce(for: principal, at: now) == true else {
+        guard let source = table.ledger().source(name),
+            source.permits.contains(where: { $0.isInForce(for: principal, at: now) })
+        else {
             throw Refusal(.mergeNotBegun, .name(name.description))
         }
         return source
@@ -103,9 +106,12 @@ extension KeyStateMachine {
         let forgettable = table.history().forgettableSource
         var source = found
         source.state = .waiting
-        source.permit = nil
+        source.permits = []
         changeLedger(in: &table) { ledger in
-            guard ledger.source(source.name)?.digest != source.digest else { return }
+            let former = ledger.source(source.name)
+            guard former?.digest != source.digest else { return }
+            // Damage changes the digest of a remnant, and must not free it of its approvers.
+            if let approvers = former?.approvers, !approvers.isEmpty { source.approvers = approvers }
             ledger.sources.removeAll { $0.name == source.name }
             if ledger.sources.count >= HistoryLedger.maximumSources {
                 ledger.sources.removeAll { $0.name == forgettable }
@@ -186,7 +192,7 @@ extension KeyStateMachine {
             for branch in branches { ledger.absorb(branch) }
             ledger.change(name) { source in
                 source.state = state
-                source.permit = nil
+                if state != .partlyMerged { source.permits = [] }
             }
         }
         // Backups are ranked by generation first, and the source's branch may have come further in its terms.

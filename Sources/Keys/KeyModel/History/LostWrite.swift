@@ -23,6 +23,15 @@ package struct RedoStep: Hashable, Sendable {
         self.init(change, versionCreatedAt: date)
     }
 
+    /// What the step does to this key. Nil if the key lacks the version.
+    func changes(in key: Key) -> [RepeatedChange]? {
+        guard case .changeVersion(let id, nil, let kind, let time) = change, kind != .destroyed else {
+            return change(in: key).map { [$0] }
+        }
+        // A change of the whole key has not meant the versions that were made after it.
+        return key.versions.filter { $0.createdAt <= time }.map { .changeVersion(id, $0.number, kind, at: time) }
+    }
+
     /// The change with the number that its version has in this key. Nil if the key lacks the version.
     package func change(in key: Key) -> RepeatedChange? {
         guard let named = change.version else { return change }

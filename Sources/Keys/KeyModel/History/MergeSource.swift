@@ -75,6 +75,7 @@ package struct MergeSource: Hashable, Sendable {
 
     /// The incarnation under which a node's remnants count as a former holder. No disk has it.
     package static let remnantIncarnation = UInt16.max - 1
+    package static let maximumPermits = 16
 
     package let name: SourceName
     /// SHA-256 of its manifest.
@@ -85,9 +86,12 @@ package struct MergeSource: Hashable, Sendable {
     package var generation: UInt64 = 0
     /// Empty for a remnant, which has its own keys.
     package var epochKeys: [EpochKey] = []
+    /// Those of a remnant's own rows. The record keeps them for the time when the remnant is damaged or out of reach.
+    package var approvers = ApproverSet()
     /// The state machine sets this and what follows.
     package var state = State.waiting
-    package var permit: Permit?
+    /// One for each principal who is merging it, the latest last.
+    package var permits: [Permit] = []
 
     package init(_ name: SourceName, digest: [UInt8], end: TrailPlace?) {
         self.name = name
@@ -95,8 +99,24 @@ package struct MergeSource: Hashable, Sendable {
         self.end = end
     }
 
+    /// Every step of a merge can be repeated, so a further principal takes nothing from those who have begun.
+    mutating func grant(_ permit: Permit) {
+        let others = permits.filter { $0.requester != permit.requester }
+        permits = others.suffix(Self.maximumPermits - 1) + [permit]
+    }
+
     var isWellFormed: Bool {
         SourceName(name.description) == name && digest.count == 32 && generation < 1 << 60 && epochKeys.count <= 64
-            && epochKeys.allSatisfy { $0.checkValue.count == 16 }
+            && epochKeys.allSatisfy { $0.checkValue.count == 16 } && approvers.isWithinLimits
+    }
+}
+
+extension ApproverSet {
+    /// Whether it has the sizes of a set that a placement can have had.
+    package var isWithinLimits: Bool {
+        members.count <= Self.most && required <= members.count && cluster.count <= 32
+            && members.allSatisfy {
+                $0.publicKey.count == 65 && (try? PrincipalPattern.checkExact($0.principal)) != nil
+            }
     }
 }

@@ -22,8 +22,12 @@ extension KeyMerge {
     }
 
     /// Where the source's key permits less than the placement's. Rows do not tell which history made the change.
-    package var stricterPoints: [String] {
-        guard let present, obstacle != .otherKey else { return [] }
+    /// `steps` are those about this key that a rehearsal has left out.
+    package func stricterPoints(after steps: [RedoStep] = [], now: Int64 = 0) -> [String] {
+        guard var present, obstacle != .otherKey else { return [] }
+        for step in steps {
+            for change in step.changes(in: present) ?? [] { present.redo(change, now: now) }
+        }
         var points: [String] = []
         if present.isEnabled, !saved.isEnabled { points.append("key \(name) is disabled") }
         if saved.floor > present.floor { points.append("key \(name) allows no version below \(saved.floor)") }

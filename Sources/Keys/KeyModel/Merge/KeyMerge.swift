@@ -27,21 +27,24 @@ package struct KeyMerge: Sendable {
 
     /// Nil if the placement lacks the key.
     let present: Key?
+    private let isArriving: Bool
     /// The source's versions that the placement lacks, under their numbers in the source.
     private(set) var missing: [KeyVersion] = []
 
     /// - Parameters:
     ///   - saved: the whole key, after `keepCacheHistory` with the source's tenant.
     ///   - present: the placement's key with the same ID.
+    ///   - isArriving: whether an interrupted merge has begun that key.
     ///   - tenant: the placement's tenant of the key.
     ///   - isTaken: whether a key, an alias or a subscription of the placement has the name.
     ///   - haveSameMaterial: compares a version of the placement with one of the source. Neither is destroyed.
     package init<Failure>(
-        _ saved: Key, into present: Key?, of tenant: Tenant?, isTaken: (KeyName) -> Bool,
+        _ saved: Key, into present: Key?, isArriving: Bool, of tenant: Tenant?, isTaken: (KeyName) -> Bool,
         haveSameMaterial: (_ own: KeyVersion, _ saved: KeyVersion) throws(Failure) -> Bool
     ) throws(Failure) {
         self.saved = saved
         self.present = present
+        self.isArriving = isArriving
         name = present?.name ?? (isTaken(saved.name) ? saved.name.merged(saved.id) : saved.name)
         guard present?.isSameKey(as: saved) ?? !isTaken(name) else {
             missing = saved.versions
@@ -81,14 +84,18 @@ package struct KeyMerge: Sendable {
             guard let origin = missing.first(where: { numbers[$0.number] == version.number }) else { continue }
             wrapped.versions[place].wrapped = try wrap(origin.number, version.number)
         }
-        return .key(wrapped, isNew: present == nil)
+        return .key(wrapped)
     }
 
     /// Whether the placement had every version of the source's key, live or destroyed.
     package var hasAllVersions: Bool { missing.isEmpty }
 
     /// Whether an added version must not work, because the placement has ended the whole key.
-    var addsToEndedKey: Bool { present?.versions.allSatisfy(\.state.isEnding) ?? false }
+    var addsToEndedKey: Bool {
+        guard let present, present.versions.allSatisfy(\.state.isEnding) else { return false }
+        // The first versions of a key may have arrived destroyed, and then the placement has ended nothing.
+        return !isArriving || !saved.versions.prefix(present.versions.count).allSatisfy(\.state.isEnding)
+    }
 
     private var head: Key {
         var key = saved

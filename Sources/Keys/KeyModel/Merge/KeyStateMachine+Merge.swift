@@ -7,14 +7,12 @@ extension KeyStateMachine {
     ) throws(Refusal) -> CommandOutcome {
         try permittedSource(source, for: gate.command.header.principal, now: now, in: &table)
         switch step {
-        case .key(let part, let isNew):
-            try merge(part, isNew: isNew, now: now, in: &table)
+        case .key(let part):
+            try merge(part, now: now, in: &table)
             try redoPendingSteps(index: gate.index, now: now, in: &table) { $0.key == part.id }
         case .resources(let changes):
-            let outcome = try addMissing(changes, now: now, in: &table) { _, kind in kind.isMerged }
+            let outcome = try addMissing(changes, index: gate.index, now: now, in: &table) { _, kind in kind.isMerged }
             noteNewData(in: &table)
-            let ids = changes.map(\.id)
-            try redoPendingSteps(index: gate.index, now: now, in: &table) { $0.resourceID.map(ids.contains) ?? false }
             return outcome
         case .facts(let items): for item in items { record(fact: item, now: now, in: &table) }
         case .branches(let branches):
@@ -30,7 +28,7 @@ extension KeyStateMachine {
         return .accepted
     }
 
-    private static func merge<Table: KeyTable>(_ part: Key, isNew: Bool, now: Int64, in table: inout Table)
+    private static func merge<Table: KeyTable>(_ part: Key, now: Int64, in table: inout Table)
         throws(Refusal)
     {
         let record = try placement(of: &table)
@@ -43,8 +41,9 @@ extension KeyStateMachine {
         var key = if let present { present } else { try beginning(of: part, in: &table) }
         guard key.isSameKey(as: part) else { throw Refusal(.mergeOvertaken, .key(part.name)) }
         let known = key.versions.count
-        // The primary version of a new key may come in a later part.
-        let takesPrimary = isNew && key.primaryVersion?.state != .active && part.primary.rawValue > known
+        // The primary version of a new key may come in a later part, or from a later merge.
+        let isArriving = present.map(table.ledger().isArriving) ?? true
+        let takesPrimary = isArriving && key.primaryVersion?.state != .active && part.primary.rawValue > known
         if takesPrimary { key.primary = part.primary }
         for version in part.versions {
             guard let own = key.version(version.number) else {
@@ -66,6 +65,10 @@ extension KeyStateMachine {
         key.absorbCacheAge(part.caching.longestAge, tenant: table.tenant(key.tenant), staleness: staleness)
         guard key != present else { return }
         _ = try update(&key, in: &table)
+        let isStillArriving = isArriving && !(takesPrimary && key.primary == part.primary)
+        if isStillArriving || present != nil {
+            changeLedger(in: &table) { $0.note(key, isArriving: isStillArriving) }
+        }
         noteStaleness(for: key.caching, in: &table)
         // The source is erased once it is merged, so these rows must not be abandoned.
         noteNewData(in: &table)

@@ -2,8 +2,8 @@
 /// destroys anything or gives a right. From feature level `markedHistories` on.
 package enum MergeStep: Hashable, Sendable {
     /// A key of the source with a run of versions, under the numbers that they have in the placement. Those that the
-    /// placement has only bring their facts. `isNew` says that the placement lacked the key when its merge began.
-    case key(Key, isNew: Bool)
+    /// placement has only bring their facts.
+    case key(Key)
     /// Missing resources, as parts and as puts that expect no resource, with their conditions.
     case resources([ResourceChange])
     /// What receipts must know: former holders, escrows, releases, and how long nodes could be stale.

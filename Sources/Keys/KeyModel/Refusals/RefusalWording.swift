@@ -24,7 +24,7 @@ enum RefusalWording {
         .noSuchSource:
             "the placement has no record of {0} with this digest: run `claviger recover` to list its sources",
         .tooManySources: "the placement has {0} remnants and backups on record: merge or discard some of them first",
-        .mergeNotBegun: "the merge of {0} has ended, or another caller has taken it over: retry the command",
+        .mergeNotBegun: "the merge of {0} has ended or expired: retry the command",
         .mergeOvertaken: "key {0} has changed during its merge: retry the command",
         .warningsChanged: "the placement has further warnings by now: retry the command to see them",
         .versionStillCached: """

@@ -51,7 +51,7 @@ extension KeyStateMachine {
             try redoPendingSteps(index: gate.index, now: now, in: &table) { $0.key == key.id }
             return outcome
         case .addResources(let changes, let backup):
-            return try add(changes, of: backup, by: principal, now: now, in: &table)
+            return try add(changes, of: backup, by: principal, index: gate.index, now: now, in: &table)
         case .finishPartial(let backup):
             let partial = table.placement()?.partialRestore
             guard partial?.backup == backup, partial?.requester == principal else { break }

@@ -34,17 +34,18 @@ extension KeyStateMachine {
 
     /// Adds missing resources in the restore of a tenant. Nothing that is there is changed or removed.
     static func add<Table: KeyTable>(
-        _ changes: [ResourceChange], of backup: String, by principal: String, now: Int64, in table: inout Table
+        _ changes: [ResourceChange], of backup: String, by principal: String, index: UInt64, now: Int64,
+        in table: inout Table
     ) throws(Refusal) -> CommandOutcome {
         guard let permission = try placement(of: &table).partialRestore,
             permission.isInForce(for: backup, by: principal, at: now)
         else { throw Refusal(.partialRestoreNotBegun) }
-        return try addMissing(changes, now: now, in: &table) { permission.covers($0.id, of: $1) }
+        return try addMissing(changes, index: index, now: now, in: &table) { permission.covers($0.id, of: $1) }
     }
 
     /// The part that the restore of a tenant and a merge have in common.
     static func addMissing<Table: KeyTable>(
-        _ changes: [ResourceChange], now: Int64, in table: inout Table,
+        _ changes: [ResourceChange], index: UInt64, now: Int64, in table: inout Table,
         isCovered: (ResourceChange, ResourceKind) -> Bool
     ) throws(Refusal) -> CommandOutcome {
         for change in changes {
@@ -70,7 +71,10 @@ extension KeyStateMachine {
             let put = ResourceChange.put(restoredReceipt(resource, under: epoch), expectedGeneration: expected)
             return withOwnCountedTime(put, now: now, in: lifecycle)
         }
-        return .resources(generation: try ResourceBatch(added, now: now, in: &table).write(to: &table))
+        let generation = try ResourceBatch(added, now: now, in: &table).write(to: &table)
+        let ids = added.map(\.id)
+        try redoPendingSteps(index: index, now: now, in: &table) { $0.resourceID.map(ids.contains) ?? false }
+        return .resources(generation: generation)
     }
 }
 

@@ -90,8 +90,10 @@ extension MergeSource {
         generation = proto.generation
         epochKeys = proto.epochKeys.map { EpochKey(number: EpochNumber($0.number), checkValue: [UInt8]($0.checkValue)) }
         state = try required(State(rawValue: proto.state), "the state of a source")
-        guard proto.hasPermit else { return }
-        permit = Permit(requester: proto.permit.requester, grantedAt: try time(proto.permit.grantedAt))
+        approvers = ApproverSet(proto.approvers)
+        permits = try proto.permits.map { row throws(CodecError) in
+            Permit(requester: row.requester, grantedAt: try time(row.grantedAt))
+        }
     }
 
     fileprivate var proto: ProtoSourceRow {
@@ -107,9 +109,12 @@ extension MergeSource {
             return stored
         }
         row.state = state.rawValue
-        if let permit {
-            row.permit.requester = permit.requester
-            row.permit.grantedAt = permit.grantedAt
+        if approvers != ApproverSet() { row.approvers = approvers.proto }
+        row.permits = permits.map { permit in
+            var stored = ProtoSourceRow.Permit()
+            stored.requester = permit.requester
+            stored.grantedAt = permit.grantedAt
+            return stored
         }
         return row
     }
@@ -147,6 +152,9 @@ extension HistoryLedger: StoredRow {
         acknowledged = proto.acknowledged
         replacedMarks = try proto.replacedMarks.map(Trail.Mark.init(_:))
         wentBackAt = proto.wentBackAt
+        arrivingKeys = try proto.arrivingKeys.map { row throws(CodecError) in
+            ArrivingKey(try required(KeyID([UInt8](row.id)), "the ID of a key"), versions: row.versions)
+        }
     }
 
     package var proto: ProtoLedgerRow {
@@ -159,6 +167,12 @@ extension HistoryLedger: StoredRow {
         row.acknowledged = acknowledged
         row.replacedMarks = replacedMarks.map(\.proto)
         row.wentBackAt = wentBackAt
+        row.arrivingKeys = arrivingKeys.map { key in
+            var stored = ProtoLedgerRow.ArrivingKey()
+            stored.id = Data(key.id.bytes)
+            stored.versions = key.versions
+            return stored
+        }
         return row
     }
 }

@@ -3,7 +3,7 @@ import KeyModel
 extension MergeStep {
     init(_ row: ProtoMergeStepRow) throws(CodecError) {
         switch row.kind {
-        case 1: self = .key(try Key(row.key), isNew: row.new)
+        case 1: self = .key(try Key(row.key))
         case 2: self = .resources(try row.resources.map(ResourceChange.init(_:)))
         case 3: self = .facts(try row.facts.map(BackupItem.init(_:)))
         case 4: self = .branches(try row.branches.map(Branch.init(_:)))
@@ -14,10 +14,9 @@ extension MergeStep {
     var proto: ProtoMergeStepRow {
         var row = ProtoMergeStepRow()
         switch self {
-        case .key(let key, let isNew):
+        case .key(let key):
             row.kind = 1
             row.key = key.proto
-            row.new = isNew
         case .resources(let changes):
             row.kind = 2
             row.resources = changes.map(\.proto)

@@ -119,14 +119,16 @@ package nonisolated struct ProtoSourceRow: Sendable {
 
   package var state: UInt32 = 0
 
-  package var permit: ProtoSourceRow.Permit {
-    get {_permit ?? ProtoSourceRow.Permit()}
-    set {_permit = newValue}
+  package var permits: [ProtoSourceRow.Permit] = []
+
+  package var approvers: ProtoApproverSetRow {
+    get {_approvers ?? ProtoApproverSetRow()}
+    set {_approvers = newValue}
   }
-  /// Returns true if `permit` has been explicitly set.
-  package var hasPermit: Bool {self._permit != nil}
-  /// Clears the value of `permit`. Subsequent reads from it will return its default value.
-  package mutating func clearPermit() {self._permit = nil}
+  /// Returns true if `approvers` has been explicitly set.
+  package var hasApprovers: Bool {self._approvers != nil}
+  /// Clears the value of `approvers`. Subsequent reads from it will return its default value.
+  package mutating func clearApprovers() {self._approvers = nil}
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -161,7 +163,7 @@ package nonisolated struct ProtoSourceRow: Sendable {
   package init() {}
 
   fileprivate var _end: ProtoTrailPlaceRow? = nil
-  fileprivate var _permit: ProtoSourceRow.Permit? = nil
+  fileprivate var _approvers: ProtoApproverSetRow? = nil
 }
 
 package nonisolated struct ProtoLostWriteRow: Sendable {
@@ -210,7 +212,23 @@ package nonisolated struct ProtoLedgerRow: Sendable {
 
   package var wentBackAt: Int64 = 0
 
+  package var arrivingKeys: [ProtoLedgerRow.ArrivingKey] = []
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package nonisolated struct ArrivingKey: Sendable {
+    // SwiftProtobuf.Message conformance is added in an extension below. See the
+    // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+    // methods supported on all messages.
+
+    package var id: Data = Data()
+
+    package var versions: UInt32 = 0
+
+    package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+    package init() {}
+  }
 
   package init() {}
 }
@@ -472,7 +490,7 @@ nonisolated extension ProtoBranchRow: SwiftProtobuf.Message, SwiftProtobuf._Mess
 
 nonisolated extension ProtoSourceRow: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".SourceRow"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}digest\0\u{1}end\0\u{1}generation\0\u{3}epoch_keys\0\u{1}state\0\u{1}permit\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}digest\0\u{1}end\0\u{1}generation\0\u{3}epoch_keys\0\u{1}state\0\u{1}permits\0\u{1}approvers\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -486,7 +504,8 @@ nonisolated extension ProtoSourceRow: SwiftProtobuf.Message, SwiftProtobuf._Mess
       case 4: try { try decoder.decodeSingularUInt64Field(value: &self.generation) }()
       case 5: try { try decoder.decodeRepeatedMessageField(value: &self.epochKeys) }()
       case 6: try { try decoder.decodeSingularUInt32Field(value: &self.state) }()
-      case 7: try { try decoder.decodeSingularMessageField(value: &self._permit) }()
+      case 7: try { try decoder.decodeRepeatedMessageField(value: &self.permits) }()
+      case 8: try { try decoder.decodeSingularMessageField(value: &self._approvers) }()
       default: break
       }
     }
@@ -515,8 +534,11 @@ nonisolated extension ProtoSourceRow: SwiftProtobuf.Message, SwiftProtobuf._Mess
     if self.state != 0 {
       try visitor.visitSingularUInt32Field(value: self.state, fieldNumber: 6)
     }
-    try { if let v = self._permit {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 7)
+    if !self.permits.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.permits, fieldNumber: 7)
+    }
+    try { if let v = self._approvers {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 8)
     } }()
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -528,7 +550,8 @@ nonisolated extension ProtoSourceRow: SwiftProtobuf.Message, SwiftProtobuf._Mess
     if lhs.generation != rhs.generation {return false}
     if lhs.epochKeys != rhs.epochKeys {return false}
     if lhs.state != rhs.state {return false}
-    if lhs._permit != rhs._permit {return false}
+    if lhs.permits != rhs.permits {return false}
+    if lhs._approvers != rhs._approvers {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -650,7 +673,7 @@ nonisolated extension ProtoLostWriteRow: SwiftProtobuf.Message, SwiftProtobuf._M
 
 nonisolated extension ProtoLedgerRow: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".LedgerRow"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}sources\0\u{1}branches\0\u{3}pending_steps\0\u{1}warnings\0\u{1}raised\0\u{1}acknowledged\0\u{4}\u{4}replaced_marks\0\u{3}went_back_at\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}sources\0\u{1}branches\0\u{3}pending_steps\0\u{1}warnings\0\u{1}raised\0\u{1}acknowledged\0\u{4}\u{4}replaced_marks\0\u{3}went_back_at\0\u{4}\u{5}arriving_keys\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -666,6 +689,7 @@ nonisolated extension ProtoLedgerRow: SwiftProtobuf.Message, SwiftProtobuf._Mess
       case 6: try { try decoder.decodeSingularUInt64Field(value: &self.acknowledged) }()
       case 10: try { try decoder.decodeRepeatedMessageField(value: &self.replacedMarks) }()
       case 11: try { try decoder.decodeSingularInt64Field(value: &self.wentBackAt) }()
+      case 16: try { try decoder.decodeRepeatedMessageField(value: &self.arrivingKeys) }()
       default: break
       }
     }
@@ -696,6 +720,9 @@ nonisolated extension ProtoLedgerRow: SwiftProtobuf.Message, SwiftProtobuf._Mess
     if self.wentBackAt != 0 {
       try visitor.visitSingularInt64Field(value: self.wentBackAt, fieldNumber: 11)
     }
+    if !self.arrivingKeys.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.arrivingKeys, fieldNumber: 16)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -708,6 +735,42 @@ nonisolated extension ProtoLedgerRow: SwiftProtobuf.Message, SwiftProtobuf._Mess
     if lhs.acknowledged != rhs.acknowledged {return false}
     if lhs.replacedMarks != rhs.replacedMarks {return false}
     if lhs.wentBackAt != rhs.wentBackAt {return false}
+    if lhs.arrivingKeys != rhs.arrivingKeys {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension ProtoLedgerRow.ArrivingKey: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = ProtoLedgerRow.protoMessageName + ".ArrivingKey"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}versions\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularBytesField(value: &self.id) }()
+      case 2: try { try decoder.decodeSingularUInt32Field(value: &self.versions) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.id.isEmpty {
+      try visitor.visitSingularBytesField(value: self.id, fieldNumber: 1)
+    }
+    if self.versions != 0 {
+      try visitor.visitSingularUInt32Field(value: self.versions, fieldNumber: 2)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: ProtoLedgerRow.ArrivingKey, rhs: ProtoLedgerRow.ArrivingKey) -> Bool {
+    if lhs.id != rhs.id {return false}
+    if lhs.versions != rhs.versions {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -2933,8 +2933,6 @@ package nonisolated struct ProtoMergeStepRow: Sendable {
   /// Clears the value of `key`. Subsequent reads from it will return its default value.
   package mutating func clearKey() {self._key = nil}
 
-  package var new: Bool = false
-
   package var resources: [ProtoResourceChangeRow] = []
 
   package var facts: [ProtoBackupItemRow] = []
@@ -9037,7 +9035,7 @@ nonisolated extension ProtoBackupCommandRow: SwiftProtobuf.Message, SwiftProtobu
 
 nonisolated extension ProtoMergeStepRow: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".MergeStepRow"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}kind\0\u{1}key\0\u{1}new\0\u{1}resources\0\u{1}facts\0\u{1}branches\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}kind\0\u{1}key\0\u{2}\u{2}resources\0\u{1}facts\0\u{1}branches\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -9047,7 +9045,6 @@ nonisolated extension ProtoMergeStepRow: SwiftProtobuf.Message, SwiftProtobuf._M
       switch fieldNumber {
       case 1: try { try decoder.decodeSingularUInt32Field(value: &self.kind) }()
       case 2: try { try decoder.decodeSingularMessageField(value: &self._key) }()
-      case 3: try { try decoder.decodeSingularBoolField(value: &self.new) }()
       case 4: try { try decoder.decodeRepeatedMessageField(value: &self.resources) }()
       case 5: try { try decoder.decodeRepeatedMessageField(value: &self.facts) }()
       case 6: try { try decoder.decodeRepeatedMessageField(value: &self.branches) }()
@@ -9067,9 +9064,6 @@ nonisolated extension ProtoMergeStepRow: SwiftProtobuf.Message, SwiftProtobuf._M
     try { if let v = self._key {
       try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
     } }()
-    if self.new != false {
-      try visitor.visitSingularBoolField(value: self.new, fieldNumber: 3)
-    }
     if !self.resources.isEmpty {
       try visitor.visitRepeatedMessageField(value: self.resources, fieldNumber: 4)
     }
@@ -9085,7 +9079,6 @@ nonisolated extension ProtoMergeStepRow: SwiftProtobuf.Message, SwiftProtobuf._M
   package static func ==(lhs: ProtoMergeStepRow, rhs: ProtoMergeStepRow) -> Bool {
     if lhs.kind != rhs.kind {return false}
     if lhs._key != rhs._key {return false}
-    if lhs.new != rhs.new {return false}
     if lhs.resources != rhs.resources {return false}
     if lhs.facts != rhs.facts {return false}
     if lhs.branches != rhs.branches {return false}

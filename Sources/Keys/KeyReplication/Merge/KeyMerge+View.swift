@@ -7,7 +7,10 @@ extension KeyMerge {
         haveSameMaterial: (_ key: Key, _ own: KeyVersion, _ saved: KeyVersion) throws(Failure) -> Bool
     ) throws(Failure) {
         let present = view.key(saved.id)?.key
-        try self.init(saved, into: present, of: view.tenant(saved.tenant), isTaken: view.isTaken) {
+        let isArriving = present.map(view.ledger.isArriving) ?? false
+        try self.init(
+            saved, into: present, isArriving: isArriving, of: view.tenant(saved.tenant), isTaken: view.isTaken
+        ) {
             (own, version) throws(Failure) in try haveSameMaterial(present ?? saved, own, version)
         }
     }

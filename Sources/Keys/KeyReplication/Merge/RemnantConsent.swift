@@ -15,10 +15,11 @@ package struct RemnantConsent: Hashable, Sendable {
 
     /// Nil if the placement's approvers, who decide anyway, are enough.
     package init?(
-        to purpose: Purpose, _ remnant: MergeSource, of placement: PlacementName, guardedBy approvers: ApproverSet,
+        to purpose: Purpose, _ remnant: MergeSource, of placement: PlacementName,
         beside present: ApproverSet, requester: String, votes: [ApprovalVote],
         verifier: any ApprovalVerifier = P256ApprovalVerifier()
     ) {
+        let approvers = remnant.approvers
         guard !approvers.isSatisfied(by: present) else { return nil }
         // `claviger approval sign` of every release signs only a change that begins with "recover".
         request = """

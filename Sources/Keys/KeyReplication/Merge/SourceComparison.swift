@@ -12,16 +12,29 @@ package struct SourceComparison: Sendable {
     private var policies: [Policy] = []
     /// The placement's resources that admit callers, and that the source has with the same contents.
     private var shared: Set<ResourceID> = []
+    /// The steps that a rehearsal has left out, by what they are about.
+    private var keySteps: [KeyID: [RedoStep]] = [:]
+    private var resourceChanges: [ResourceID: [RepeatedChange]] = [:]
 
     package init(of source: SourceName) { self.source = source }
 
     /// Whether rows must be compared. They need not if the source's log has every write that the placement has lost.
     package static func isNeeded(logStart: TrailPlace?, trail: Trail) -> Bool { trail.contains(logStart) != .yes }
 
+    /// Takes the lost writes that a rehearsal does not repeat, so that it warns of no more than the real run does.
+    package mutating func assume(_ writes: [LostWrite]) {
+        for step in writes.flatMap(\.steps) {
+            if let key = step.change.key { keySteps[key, default: []].append(step) }
+            if let id = step.change.resourceID { resourceChanges[id, default: []].append(step.change) }
+        }
+    }
+
     /// Takes a key with the grants that the source has on it. Returns what is listed.
     package mutating func take(_ merge: KeyMerge, grants: [Grant], beside view: KeyView, now: Int64) -> [MergeFinding] {
-        let own = view.key(merge.saved.id) == nil ? [] : view.grants(on: merge.name)
-        for point in merge.stricterPoints { note(point) }
+        let steps = keySteps[merge.saved.id] ?? []
+        let own = (view.key(merge.saved.id) == nil ? [] : view.grants(on: merge.name))
+            .filter { grant in !steps.contains { $0.change.revokes(grant) } }
+        for point in merge.stricterPoints(after: steps, now: now) { note(point) }
         for grant in own where grant.expiresAt > now && !grants.contains(where: { $0.id == grant.id }) {
             note("key \(merge.name) lacks grant \(grant.id)")
         }
@@ -34,11 +47,13 @@ package struct SourceComparison: Sendable {
 
     /// Takes a resource.
     package mutating func take(_ resource: Resource, of kind: ResourceKind, beside view: KeyView) {
-        let own = view.resource(resource.id)
+        let own = view.resource(resource.id).flatMap(afterSteps)
         if kind.admitsCallers, own?.body == resource.body { shared.insert(resource.id) }
         if kind.isKeyPolicy, let own, own.body != resource.body { note("key \(resource.id.path) has another policy") }
         // A path can be confidential, so only its tenant is named.
-        if resource.isReceiptOfLiveSecret(in: view.resource), let tenant = resource.id.tenant {
+        if resource.isReceiptOfLiveSecret(in: { view.resource($0).flatMap(afterSteps) }),
+            let tenant = resource.id.tenant
+        {
             note("versions of a secret of tenant \(tenant) are destroyed")
         }
     }
@@ -69,6 +84,7 @@ package struct SourceComparison: Sendable {
         }
         for kind in view.resourceCatalog.kinds where kind.admitsCallers {
             let own = view.resources(.all(kind.number), limit: view.resourceCount(of: kind.number))
+                .compactMap(afterSteps)
             for resource in own where !shared.contains(resource.id) && !resource.isExpired(at: now) {
                 whole.note("\(kind.name) \(resource.id.reportedName(of: kind)) is missing or has other terms")
             }
@@ -76,6 +92,11 @@ package struct SourceComparison: Sendable {
         let unlisted = whole.pointCount - whole.points.count
         let texts = whole.points + (unlisted == 0 ? [] : ["\(unlisted) further rows are stricter"])
         return texts.map { LostWrite(at: nil, warning: "\(source.phrase) may have taken access away: there, \($0)") }
+    }
+
+    private func afterSteps(_ resource: Resource) -> Resource? {
+        guard let changes = resourceChanges[resource.id] else { return resource }
+        return changes.contains { $0.deletes(resource) } ? nil : resource.afterDestructions(among: changes)
     }
 
     private mutating func note(_ point: String) {

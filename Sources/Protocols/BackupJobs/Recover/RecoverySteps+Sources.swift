@@ -91,6 +91,14 @@ extension RecoverySteps {
         }
     }
 
+    func startEmpty(_ placement: String) async throws {
+        // Two operators choose the same voter, so that neither finds the other's claim in the way.
+        guard let voter = facts(of: placement)?.holders.min() else {
+            throw StepComesTooEarly(description: "\(placement) has no voter")
+        }
+        try await client.startEmpty(placement, at: voter, timeout: inputs.timeout)
+    }
+
     /// Only the operator may settle for an older backup.
     private func checkNoDamageFollows(_ manifest: BackupManifest, in archive: BackupArchive) async throws {
         let catalog = try await archive.catalog()

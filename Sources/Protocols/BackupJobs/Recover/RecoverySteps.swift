@@ -72,6 +72,7 @@ struct RecoverySteps {
                 _ = try await PlacementOpening(client, name, collector.evidence(of: name)).revokeCertificates()
             case .noteBackup(let name, let backup): try await note(backup, of: name)
             case .forgoRestore(let name): try await client.forgoRestore(of: name)
+            case .startEmpty(let name): try await startEmpty(name)
             case .conclude(let name):
                 try await client.history(of: name, .conclude, attempt: client.history(of: name).attempt)
             }

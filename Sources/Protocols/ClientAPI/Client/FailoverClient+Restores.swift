@@ -6,7 +6,7 @@ package import SwiftProtobuf
 package enum RestoreMethod: String, PlacementMethod {
     case getReleaseKey, beginRestore, writeChunk, finishRestore
     case startRestore, describeRestore, abandonRestore, repeatChanges, finishRedo, openPlacement, forgoRestore
-    case startPartialRestore, writePartialChunk
+    case startEmpty, startPartialRestore, writePartialChunk
 
     package var path: String {
         switch self {
@@ -30,6 +30,14 @@ extension FailoverClient {
     /// Lets a placement go on without what the federation that this one has replaced had in it.
     package func forgoRestore(of placement: String) async throws(ClientError) {
         _ = try await restoreState(of: placement, .forgoRestore)
+    }
+
+    /// Has a voter begin an empty placement where all replicas are lost.
+    package func startEmpty(_ placement: String, at node: String, timeout: TimeAmount) async throws(ClientError) {
+        var request = Claviger_V1_RestoreStageRequest()
+        request.placement = placement
+        let _: Claviger_V1_RestoreState = try await call(
+            .startEmpty, request, node: node, placement: placement, timeout: timeout)
     }
 
     /// Calls one of the methods that return the state of a restore.

@@ -73,6 +73,9 @@ package struct RestoreHandler: NativeHandler {
         case .finishRedo: return try await advance(call, in: context) { _ in .finishRedo }
         case .openPlacement: return try await advance(call, in: context) { _ in .open }
         case .forgoRestore: return try await advance(call, in: context) { _ in .forgo }
+        case .startEmpty:
+            let request: Claviger_V1_RestoreStageRequest = try decode(call)
+            return try await restores.startEmpty(request.placement, in: context).message
         }
     }
 

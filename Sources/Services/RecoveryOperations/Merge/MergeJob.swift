@@ -15,6 +15,8 @@ package struct MergedChunk: Sendable {
 actor MergeJob {
     /// How long one chunk waits for pending rotations.
     private static let patience = Duration.seconds(10)
+    /// How often a row is decided, if other writers get in its way.
+    private static let attempts = 4
 
     /// A chunk that was read. After a failure the job goes on with the row that failed.
     private struct Work {
@@ -67,7 +69,7 @@ actor MergeJob {
         if current.handledRows == 0 { try await run.redo(current.writes, in: context) }
         let patience = ContinuousClock.now + min(Self.patience, context.remaining / 2)
         for row in current.rows.dropFirst(current.handledRows) {
-            note(try await merge(row, by: run, patience: patience, in: context))
+            note(try await mergeBesideOthers(row, by: run, patience: patience, in: context))
             work?.handledRows += 1
             // A rehearsal waits for nothing, and would keep the thread from other calls.
             await Task.yield()
@@ -98,9 +100,24 @@ actor MergeJob {
             default: break
             }
         }
+        if run.isRehearsal { comparison.assume(run.due(among: writes)) }
         rows = read
         federationBytes += contents.federationBytes
         return Work(rows: whole, writes: writes, facts: facts)
+    }
+
+    /// Another merge of the source may write the same row between the decision and its entry.
+    private func mergeBesideOthers(
+        _ row: SourceRows.Row, by run: MergeRun, patience: ContinuousClock.Instant, in context: RequestContext
+    ) async throws -> [MergeFinding] {
+        for _ in 1..<Self.attempts {
+            do {
+                return try await merge(row, by: run, patience: patience, in: context)
+            } catch let error as KMSError where error.code == .generationConflict {
+                continue
+            }
+        }
+        return try await merge(row, by: run, patience: patience, in: context)
     }
 
     private func merge(

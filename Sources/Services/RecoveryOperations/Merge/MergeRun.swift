@@ -25,11 +25,15 @@ struct MergeRun: Sendable {
     var runtime: PlacementRuntime { adder.runtime }
     var view: KeyView { runtime.view }
 
-    /// Repeats the writes that the placement has lost, and raises the warnings.
-    func redo(_ writes: [LostWrite], in context: RequestContext) async throws(KMSError) {
+    /// The writes that the placement has lost and not repeated.
+    func due(among writes: [LostWrite]) -> [LostWrite] {
         let history = view.history
-        let due = writes.filter { write in write.place.map { history.hasLost($0) && !history.hasRepeated($0) } ?? true }
-        for batch in Self.batches(of: due, size: \.size) {
+        return writes.filter { write in write.place.map { history.hasLost($0) && !history.hasRepeated($0) } ?? true }
+    }
+
+    /// Repeats the writes that are due, and raises the warnings.
+    func redo(_ writes: [LostWrite], in context: RequestContext) async throws(KMSError) {
+        for batch in Self.batches(of: due(among: writes), size: \.size) {
             try await write(.history(.redo(batch)), as: .lostWritesRepeated(count: batch.count), in: context)
         }
     }

@@ -49,7 +49,8 @@ extension RestoreService {
                 : try RestoreSource(
                     request.manifest, shares: shares, for: placement, at: runtime, of: core, nodeKeys: keys)
             var started = StartedRestore(chunks: source.chunkCount)
-            started.consent = source.remnant?.consent(to: .merge, votes: request.approvals, at: runtime, in: context)
+            started.consent = source.remnant?.source.consent(
+                to: .merge, votes: request.approvals, at: runtime, in: context)
             guard request.isRehearsal || started.consent?.isGiven != false else { return started }
             let wasReadBefore = runtime.view.ledger.source(source.name)?.state == .partlyMerged
             if request.isRehearsal {
@@ -90,12 +91,14 @@ extension RestoreService {
             let name = request.name
             call.record.effect = .restore(.sourceDiscarded(name.description, isRehearsal: request.isRehearsal))
             var result = StartedRestore()
-            // The approvers of a remnant that nobody can read are unknown, so the placement's decide alone.
-            if name.isRemnant, let remnant = try? await remnants.open(name, of: runtime.name) {
-                result.consent = remnant.consent(to: .discard, votes: request.approvals, at: runtime, in: context)
+            // Opening puts a remnant on record. The record names its approvers, also if it is damaged or out of reach.
+            if name.isRemnant, runtime.view.ledger.source(name) == nil {
+                _ = try? await remnants.open(name, of: runtime.name)
             }
+            var recorded = runtime.view.ledger.source(name)
+            result.consent = recorded?.consent(to: .discard, votes: request.approvals, at: runtime, in: context)
             let isAtHand = !name.isRemnant && !request.manifest.isEmpty
-            guard isAtHand || runtime.view.ledger.source(name) != nil else {
+            guard isAtHand || recorded != nil else {
                 throw KMSError(Refusal(.noSuchSource, .name(name.description)))
             }
             guard !request.isRehearsal, result.consent?.isGiven != false else {
@@ -105,8 +108,10 @@ extension RestoreService {
                 }
                 return result
             }
-            if isAtHand { try await core.noteBackup(request.manifest, at: runtime, call: &call) }
-            let recorded = runtime.view.ledger.source(name)
+            if isAtHand {
+                try await core.noteBackup(request.manifest, at: runtime, call: &call)
+                recorded = runtime.view.ledger.source(name)
+            }
             guard recorded?.state != .discarded else { return result }
             let discard = HistoryCommand.discard(name, digest: recorded?.digest ?? [])
             try await core.proposer.propose(.backup(.history(discard)), idempotencyKey: [], call: &call)
@@ -140,9 +145,8 @@ extension RestoreService {
 
     /// An interrupted merge goes on under its approval, as long as enough of that one's time is left.
     private func hasPermit(for name: SourceName, at runtime: PlacementRuntime, in context: RequestContext) -> Bool {
-        guard let permit = runtime.view.ledger.source(name)?.permit else { return false }
-        return permit.requester == context.principal
-            && (core.wallClock() - permit.grantedAt).magnitude < PartialRestore.lifetime / 2
+        let permit = runtime.view.ledger.source(name)?.permits.first { $0.requester == context.principal }
+        return permit.map { (core.wallClock() - $0.grantedAt).magnitude < PartialRestore.lifetime / 2 } ?? false
     }
 
     private func missingApprovals(toMerge name: SourceName, at runtime: PlacementRuntime, in context: RequestContext)
@@ -153,7 +157,7 @@ extension RestoreService {
     }
 }
 
-extension RemnantReader {
+extension MergeSource {
     /// Nil unless the remnant's own approvers must sign.
     func consent(
         to purpose: RemnantConsent.Purpose, votes: [ApprovalVote], at runtime: PlacementRuntime,
@@ -164,7 +168,7 @@ extension RemnantReader {
         let isInFlux = restoration?.stage == .loading || restoration?.stage == .discarding
         let present = isInFlux ? restoration?.formerApprovers ?? ApproverSet() : runtime.view.approvers
         return RemnantConsent(
-            to: purpose, source, of: runtime.name, guardedBy: approvers, beside: present, requester: context.principal,
+            to: purpose, self, of: runtime.name, beside: present, requester: context.principal,
             votes: votes)
     }
 }

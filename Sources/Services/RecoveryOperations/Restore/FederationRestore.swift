@@ -179,12 +179,17 @@ struct FederationRestore: Sendable {
         if let last { await awaitHolders(of: runtime, having: LogIndex(last), in: context) }
     }
 
-    /// Ends the directory's wait for a restore of the placement.
-    func forgoRestore(at runtime: PlacementRuntime, in context: RequestContext) async throws(KMSError) {
+    /// Going on without a placement's data is as much as removing it and creating it again.
+    func authorizeGoingWithoutRestore(in context: RequestContext) throws(KMSError) {
         guard core.access.allowsInFederation(.applyTopology, in: context) else {
             throw KMSError.denied(
                 .applyTopology, on: .cluster, to: context.principal, detail: "going on without a restore requires it")
         }
+    }
+
+    /// Ends the directory's wait for a restore of the placement.
+    func forgoRestore(at runtime: PlacementRuntime, in context: RequestContext) async throws(KMSError) {
+        try authorizeGoingWithoutRestore(in: context)
         try FeatureLevel.require(FeatureLevel.markedHistories, inForce: federation.directory.cluster?.featureLevel ?? 0)
         let written = try await core.proposer.proposeToDirectory(.succession(.forgoRestore(runtime.name)), in: context)
         await awaitHolders(of: runtime, having: LogIndex(written.token.index), in: context)

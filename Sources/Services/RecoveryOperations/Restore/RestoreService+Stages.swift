@@ -72,12 +72,31 @@ extension RestoreService {
                 try await core.proposer.propose(
                     .backup(.restoration(step)), idempotencyKey: idempotencyKey, call: &call)
             }
-            guard let present = runtime.view.placement else { throw KMSError(Refusal(.groupNotInitialized)) }
-            var state = RestoreState(record: present, keys: runtime.view.keyCount)
-            state.resources = runtime.view.backedUpResourceCounts
+            var state = try Self.state(of: runtime.view)
             if case .redo(let changes, _) = step { state.skipped = changes.filter { Self.lacks($0, runtime.view) } }
             return state
         }
+    }
+
+    /// Founds the group as a restore does, and loads nothing. A group that works is left as it is.
+    package func startEmpty(_ placement: String, in context: RequestContext) async throws(KMSError) -> RestoreState {
+        try await serve(.restoreBackup, in: context) { call in
+            let runtime = try await core.enter(.placement(PlacementName(placement)), call: &call)
+            try authorize(.restoreBackup, at: runtime, call: &call)
+            try federation.authorizeGoingWithoutRestore(in: context)
+            let start = HistoryPosition(generation: 0, term: 0, index: 0)
+            call.record.effect = .read(.shown(.restoreState))
+            if case .found = try await founder.check(runtime, for: start) {
+                call.record.effect = .restore(.startedEmpty)
+                try await founder.prepare(runtime, for: start, in: context) {}
+            }
+            return try Self.state(of: runtime.view)
+        }
+    }
+
+    private static func state(of view: KeyView) throws(KMSError) -> RestoreState {
+        guard let present = view.placement else { throw KMSError(Refusal(.groupNotInitialized)) }
+        return RestoreState(record: present, keys: view.keyCount, resources: view.backedUpResourceCounts)
     }
 
     private static func lacks(_ change: RepeatedChange, _ view: KeyView) -> Bool {

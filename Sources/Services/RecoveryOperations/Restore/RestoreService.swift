@@ -85,7 +85,7 @@ package final class RestoreService: Sendable {
     let partialSessions = Sessions<PartialRestoreJob>()
     let mergeSessions = Sessions<MergeJob>()
     let remnants: RemnantKeeper
-    private let founder: GroupFounder
+    let founder: GroupFounder
     private let sessions = Sessions<RestoreJob>()
 
     package init(federation: FederationService, keys: NodeKeys, remnants: RemnantKeeper) {
@@ -143,7 +143,7 @@ package final class RestoreService: Sendable {
             try FeatureLevel.require(FeatureLevel.markedHistories, inForce: level)
             let remnant = try await remnants.open(name, of: runtime.name)
             let source = try RestoreSource(remnant, for: placement, at: runtime, of: core)
-            let consent = remnant.consent(to: .restore, votes: votes, at: runtime, in: context)
+            let consent = remnant.source.consent(to: .restore, votes: votes, at: runtime, in: context)
             guard options.mode != .real || consent?.isGiven != false else {
                 call.record.effect = .restore(.begun(backup: name.description, custodians: [], isRehearsal: true))
                 return StartedRestore(consent: consent)

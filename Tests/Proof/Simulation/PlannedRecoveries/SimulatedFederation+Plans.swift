@@ -108,7 +108,8 @@ extension SimulatedFederation {
             guard let named, isAhead(named) else { return checker.fail("I95", "a plan would \(step.text)") }
             events.note(.divergedNodeFenced)
             enterFence(named, because: "fenced: a replica contradicts its group")
-        case .replaceNodes, .revoke, .adopt, .forgoRestore: checker.fail("I95", "a plan would \(step.text)")
+        case .replaceNodes, .revoke, .adopt, .forgoRestore, .startEmpty:
+            checker.fail("I95", "a plan would \(step.text)")
         }
     }
 
@@ -139,8 +140,6 @@ extension SimulatedFederation {
                 return
             }
             record(.management, node, about: job.group, "\(body.words) is refused: \(refusal.message)")
-            // A refusal ends the command. Two operators who retried at once would keep taking each other's permit.
-            job.busyUntil = now + random.milliseconds(0..<5000)
         }
     }
 

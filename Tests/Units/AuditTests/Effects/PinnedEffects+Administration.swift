@@ -94,6 +94,7 @@ extension PinnedEffects {
         Pin("restoreBackup", "placement eu noted as restored", .restore(.restoreNoted(placement: "eu", asCopy: false))),
         Pin("restoreBackup", "placement eu noted as copied", .restore(.restoreNoted(placement: "eu", asCopy: true))),
         Pin("restoreBackup", "restore forgone", .restore(.restoreForgone)),
+        Pin("restoreBackup", "placement started empty", .restore(.startedEmpty)),
         Pin("restoreBackup", "restore abandoned", .restore(.abandoned)),
         Pin(
             "restoreBackup", "partial restore from backup B begun, shares: [a]",

@@ -23,10 +23,73 @@ struct KeyMergeTests {
         #expect(group.key?.primary == KeyVersionNumber(300) && group.states?.filter { $0 == .active }.count == 1)
     }
 
+    @Test(arguments: [0, 250])
+    func `any later merge finishes a new key whose merge was interrupted`(destroyed: Int) throws {
+        let group = try Group.merging()
+        var saved = try Group.key(of: Array(1...300))
+        for number in (0..<destroyed).map({ $0 + 1 }) { saved.destroyVersion(number) }
+        #expect(try group.refusal(ofMerge: group.steps(of: group.plan(saved))[0]) == nil)
+        #expect(try #require(group.key).versions.count < 250)
+        try group.merge(saved)
+        #expect(group.key?.permits(.protect, version: KeyVersionNumber(300)) == true)
+        #expect(group.states == saved.versions.map(\.state) && group.view.ledger.arrivingKeys == [])
+    }
+
+    @Test func `a key that was rotated after an interrupted merge keeps its primary version`() throws {
+        let group = try Group.merging()
+        let saved = try Group.key(of: Array(1...300))
+        #expect(try group.refusal(ofMerge: group.steps(of: group.plan(saved))[0]) == nil)
+        let key = try #require(group.key)
+        let next = KeyVersionNumber(UInt32(key.versions.count + 1))
+        let wrapped = ReplicaFixture.wrap(.tenantKey(.first))
+        try group.accept([
+            .rotateKey(Group.name, expected: key.generation, wrapped: wrapped), .activateVersion(Group.name, next),
+        ])
+        try group.merge(saved)
+        #expect(group.key?.primary == next && group.states?.filter { $0 == .active }.count == 1)
+    }
+
+    @Test func `two operators merge one source at once, each under a permit of their own`() throws {
+        let group = try Group.merging()
+        let finish = { HistoryCommand.finishMerge(Group.source, trail: Group.foreignTrail, isComplete: $0) }
+        let steps = try group.steps(of: group.plan(Group.key(of: Array(1...300))))
+        let operators = [group.principal, "spiffe://d/operator/bob"]
+        group.principal = operators[1]
+        try group.decide(.beginMerge(Group.source, digest: Group.digest))
+        for step in steps {
+            for principal in operators {
+                group.principal = principal
+                #expect(try group.refusal(ofMerge: step) == nil)
+            }
+        }
+        #expect(group.key?.primary == KeyVersionNumber(300))
+        // One who leaves something in the source does not end the other's merge.
+        try group.decide(finish(false))
+        #expect(try group.refusal(ofMerge: .facts([])) == .mergeNotBegun)
+        group.principal = operators[0]
+        try group.decide(finish(true))
+        #expect(group.view.ledger.source(Group.source)?.permits == [])
+    }
+
+    @Test func `a rehearsal does not warn of what the merge repeats`() throws {
+        var saved = try Group.key(of: [11, 12])
+        let group = try Group.merging(into: [.key(saved)])
+        saved.isEnabled = false
+        saved.versions[0].state = .suspended
+        func warnings(assuming changes: [RepeatedChange]) -> Int {
+            var comparison = SourceComparison(of: Group.source)
+            comparison.assume([LostWrite(at: nil, steps: changes.map { RedoStep($0) })])
+            _ = comparison.take(group.plan(saved), grants: [], beside: group.view, now: group.time)
+            return comparison.warnings(beside: group.view, now: group.time).count
+        }
+        let scheduled = RepeatedChange.changeVersion(id, .first, .scheduledForDestruction, at: 60)
+        #expect([[], [.disableKey(id)], [.disableKey(id), scheduled]].map(warnings) == [2, 1, 0])
+    }
+
     @Test func `later versions keep their numbers, and never become primary`() throws {
         let group = try Group.merging(into: [.key(Group.key(of: [11]))])
         let merge = try group.merge(Group.key(of: [11, 12, 13]))
-        #expect(merge.outline == ["added [2, 3]"] && merge.stricterPoints == [])
+        #expect(merge.outline == ["added [2, 3]"] && merge.stricterPoints() == [])
         #expect(group.key?.primary == .first && group.states == [.active, .deactivated, .deactivated])
     }
 

@@ -78,6 +78,18 @@ struct ResourceMergeTests {
         #expect(try verdict(on: Self.secret(of: [1, 2, 3]), in: taken) == .unneeded)
     }
 
+    @Test func `the restore of a tenant repeats a lost destruction too`() throws {
+        let group = try Group.merging()
+        let change = RepeatedChange.destroySecret(
+            Self.row, SecretID(high: 7, low: 7), VersionSet([1]), writtenIn: 0...9)
+        try group.decide(.redo([LostWrite(at: nil, steps: [RedoStep(change)])]))
+        try group.take(
+            .beginPartial(PartialRestore(backup: "b", tenant: Self.tenant, key: nil)),
+            .addResources([.put(Self.secret(of: [1, 2]), expectedGeneration: 0)], backup: "b"))
+        let secret = group.view.resource(Self.row).flatMap { Secret(body: $0.body) }
+        #expect(secret?.versions.map(\.isDestroyed) == [true, false] && group.view.ledger.pendingSteps == [])
+    }
+
     @Test func `a lost destruction is repeated in the entry that adds its secret`() throws {
         let group = try Group.merging()
         let change = RepeatedChange.destroySecret(

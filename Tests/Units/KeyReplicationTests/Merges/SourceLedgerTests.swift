@@ -92,6 +92,18 @@ struct SourceLedgerTests {
         #expect(try group.refusal(ofMerge: .facts([])) == .mergeNotBegun)
     }
 
+    @Test func `the record keeps a remnant's approvers when its manifest is damaged`() throws {
+        var intact = MergeSource(Self.remnant, digest: Group.digest, end: nil)
+        intact.approvers = Self.approvers
+        let damaged = MergeSource(Self.remnant, digest: [UInt8](repeating: 8, count: 32), end: nil)
+        for source in [intact, damaged] { try group.decide(.noteRemnant(source, node: 9, region: "eu-west")) }
+        let recorded = group.view.ledger.source(Self.remnant)
+        #expect(recorded?.digest == damaged.digest && recorded?.approvers == Self.approvers)
+        group.expectViewOfRows()
+        intact.approvers.required = 2
+        #expect(try group.refusal(ofHistory: .noteRemnant(intact, node: 9, region: "eu-west")) == .malformedSource)
+    }
+
     @Test func `receipts wait for a node until its last remnant is erased`() throws {
         let second = SourceName(remnant: "S", at: "n9")
         let isAwaited = { try receipt.holders.contains { $0.node == "n9" && $0.confirmedAt == nil } }
@@ -176,13 +188,14 @@ struct SourceLedgerTests {
     }
 
     @Test func `a remnant's own approvers sign unless the placement's are as strict`() throws {
-        let remnant = MergeSource(Self.remnant, digest: Group.digest, end: nil)
+        var remnant = MergeSource(Self.remnant, digest: Group.digest, end: nil)
+        remnant.approvers = Self.approvers
         func consent(
             _ purpose: RemnantConsent.Purpose = .merge, beside present: ApproverSet = .init(),
             votes: [ApprovalVote] = []
         ) -> RemnantConsent? {
             RemnantConsent(
-                to: purpose, remnant, of: Group.name.placement, guardedBy: Self.approvers, beside: present,
+                to: purpose, remnant, of: Group.name.placement, beside: present,
                 requester: group.principal, votes: votes)
         }
         var wider = Self.approvers

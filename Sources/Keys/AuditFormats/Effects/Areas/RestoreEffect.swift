@@ -34,6 +34,8 @@ package enum RestoreEffect: Hashable, Sendable {
     case olderDisksTurnedAway(backup: String)
     case restoreNoted(placement: String, asCopy: Bool)
     case restoreForgone
+    /// All replicas were lost, and the placement goes on without their rows.
+    case startedEmpty
     case abandoned
 
     // Restores of a tenant or a key
@@ -87,6 +89,7 @@ extension RestoreEffect: EffectArea {
         case .restoreNoted(let placement, let asCopy):
             "placement \(placement) noted as \(asCopy ? "copied" : "restored")"
         case .restoreForgone: "restore forgone"
+        case .startedEmpty: "placement started empty"
         case .abandoned: "restore abandoned"
         case .partBegun(let backup, let custodians, let isRehearsal):
             "\(isRehearsal ? "rehearsal of a " : "")partial restore from \(Self.beginning(of: backup, custodians))"
@@ -121,7 +124,7 @@ extension RestoreEffect: EffectArea {
 
     static let forms: [Form] =
         fixed([.abandoned, .closedForRedo, .redoEnded, .opened, .adoptionPlanned, .warningsAcknowledged, .concluded])
-        + fixed([.restoreForgone]) + withValues
+        + fixed([.restoreForgone, .startedEmpty]) + withValues
 
     private static let withValues: [Form] = [
         Form("% of backup % begun, shares: [*]") {
