@@ -96,8 +96,15 @@ extension DisasterPlan {
         let strangers = unsettled.filter { facts.awaitsChoice(of: $0) }.map(\.name)
         if !strangers.isEmpty {
             add(.base(name, among: strangers))
-        } else if isLoading || placement.awaitsRestore && facts.orders.base == nil {
+        } else if isLoading {
             add(.backups(name))
+        } else if placement.awaitsRestore, facts.orders.base == nil {
+            // The directory learns what it awaits from the first restore, which may come after this one's merge.
+            if unsettled.isEmpty, placement.sources.contains(where: { $0.isUnrelated && $0.state == .settled }) {
+                add(.forgoRestore(name), isReady: isReady, facts)
+            } else {
+                add(.backups(name))
+            }
         }
         return !isLoading
     }

@@ -76,10 +76,10 @@ extension PlanNeed {
                 + "'claviger placement open \(name) --dry-run', make the changes again, then run 'claviger placement "
                 + "open \(name)'"
         case .stalled(let wait): return wait.text
-        case .shares(let name, let backup, let node, let required):
+        case .shares(let name, let backup, let node, let required, let faults):
             return "backup \(backup) needs the shares of \(required) custodians: each runs 'claviger custodian release "
-                + "\(name) --node \(node) --shares LOCATION --key FILE --out FILE'. Pass their files with --share. Files "
-                + "for another node or another backup do not count"
+                + "\(name) --node \(node) --shares LOCATION --key FILE --out FILE'. Pass their files with --share"
+                + (faults.isEmpty ? "" : ". These do not count: \(faults.joined(separator: "; "))")
         case .approvals(let name, let detail): return "the approvers of \(name) must agree: \(detail)"
         case .copyOrOriginal(let name):
             return "the backup of \(name) is of another federation: add --original-is-lost, which fences that "

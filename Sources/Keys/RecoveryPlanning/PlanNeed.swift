@@ -38,8 +38,8 @@ package enum PlanNeed: Hashable, Sendable {
     case open(String, warnings: UInt64)
     case stalled(PlanWait)
 
-    /// This and what follows show when a step is tried.
-    case shares(String, backup: String, node: String, required: Int)
+    /// This and what follows show when a step is tried. `faults` tell why files of shares do not count.
+    case shares(String, backup: String, node: String, required: Int, faults: [String] = [])
     /// `detail` is the node's own sentence.
     case approvals(String, detail: String)
     case copyOrOriginal(String)
@@ -85,7 +85,7 @@ package enum PlanNeed: Hashable, Sendable {
         case .upgrade(let name, _), .topology(let name), .backups(let name), .base(let name, _), .source(let name, _),
             .naming(let name, _),
             .leftover(let name, _), .brokenRemnant(let name, _), .laterHistory(let name, _), .open(let name, _),
-            .shares(let name, _, _, _), .approvals(let name, _), .copyOrOriginal(let name),
+            .shares(let name, _, _, _, _), .approvals(let name, _), .copyOrOriginal(let name),
             .startFormerHolder(_, let name):
             name
         }
@@ -95,7 +95,7 @@ package enum PlanNeed: Hashable, Sendable {
     package var node: String? {
         switch self {
         case .startNode(let node, _), .salvage(let node), .upgradeNode(let node), .setClock(let node),
-            .brokenRemnant(_, let node), .laterHistory(_, let node), .shares(_, _, let node, _),
+            .brokenRemnant(_, let node), .laterHistory(_, let node), .shares(_, _, let node, _, _),
             .startNonVoter(let node), .startFormerHolder(let node, _), .stopFormerDisks(_, let node),
             .brokenDirectoryRemnant(_, let node):
             node
@@ -104,11 +104,19 @@ package enum PlanNeed: Hashable, Sendable {
         }
     }
 
+    /// The nodes that the person has to stop or to start, where a need is about several.
+    package var nodes: [String] {
+        switch self {
+        case .stopFormerDisks(let nodes, _), .upgrade(_, let nodes), .setUp(let nodes): nodes
+        default: []
+        }
+    }
+
     package var sources: [SourceName] {
         switch self {
         case .base(_, let sources): sources
         case .source(_, let source), .naming(_, let source), .leftover(_, let source): [source]
-        case .shares(_, let backup, _, _): [SourceName(backup: backup)]
+        case .shares(_, let backup, _, _, _): [SourceName(backup: backup)]
         default: []
         }
     }

@@ -25,7 +25,7 @@ package enum PlanStep: Hashable, Sendable {
     case noteBackup(String, SourceName)
     case merge(String, SourceName)
     case discard(String, SourceName)
-    /// Goes on without the keys that the placement had in the lost federation.
+    /// Goes on without a restore of what the placement had in the lost federation.
     case forgoRestore(String)
     /// Goes on without anything of a placement whose replicas are all lost.
     case startEmpty(String)
@@ -119,7 +119,7 @@ package enum PlanStep: Hashable, Sendable {
         case .noteBackup(let name, let source): "make the receipts of \(name) wait for \(source.phrase)"
         case .merge(let name, let source): "merge the keys and secrets of \(source.phrase) into \(name)"
         case .discard(let name, let source): "give up for good all of \(name) that only \(source.phrase) has"
-        case .forgoRestore(let name): "go on without the keys that \(name) had in the lost federation"
+        case .forgoRestore(let name): "let \(name) go on without a restore of what it had in the lost federation"
         case .startEmpty(let name):
             "give up all keys, secrets, policies and approvers that \(name) had, and start it empty"
         case .conclude(let name): "open \(name), unless a lost write may have taken access away"

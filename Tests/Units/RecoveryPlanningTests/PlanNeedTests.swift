@@ -166,6 +166,14 @@ struct PlanNeedTests {
         #expect(warned.plan.needs == [.open("eu", warnings: 3)])
     }
 
+    @Test func `programs learn which former disks to stop`() {
+        let facts = DisasterFacts.with {
+            $0[node: "e"].state = .foreign
+            $0[node: "e"].displacedBy = ["a", "b"]
+        }
+        #expect(facts.plan.needs.map(\.nodes) == [["a", "b"]] && facts.plan.needs.map(\.node) == ["e"])
+    }
+
     // MARK: Obstacles
 
     private static let restore = PlanStep.restore("eu", from: .backup, replaces: false)

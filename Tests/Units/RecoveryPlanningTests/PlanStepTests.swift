@@ -180,6 +180,27 @@ struct PlanStepTests {
         #expect(facts.plan.needs.isEmpty)
     }
 
+    @Test func `a placement that has merged the lost federation's backup is not asked for it again`() {
+        let facts = DisasterFacts.with {
+            $0.eu.awaitsRestore = true
+            $0.add(.backup, .settled) { $0.isUnrelated = true }
+        }
+        #expect(facts.plan.readySteps == [.forgoRestore("eu")] && facts.plan.needs.isEmpty)
+    }
+
+    @Test func `a placement without any replica starts empty only on an order, and if no source is left`() {
+        var facts = DisasterFacts.with { $0.emptyHolders() }
+        #expect(facts.plan.entries.isEmpty && facts.plan.needs.first?.text.contains("eu --from serving") == true)
+        facts.orders.base = .serving
+        #expect(facts.plan.readySteps == [.startEmpty("eu")] && facts.plan.needs.isEmpty)
+        #expect(PlanStep.startEmpty("eu").needsConsent)
+        var withBackup = facts
+        withBackup.add(.backup, .notCompared)
+        #expect(withBackup.plan.readySteps == [.restore("eu", from: .backup, replaces: false)])
+        facts[node: "a"].state = .silent
+        #expect(facts.plan.readySteps.isEmpty && facts.plan.laterSteps == [.startEmpty("eu")])
+    }
+
     // MARK: Lost writes and sources
 
     @Test func `the redo comes before a merge`() {

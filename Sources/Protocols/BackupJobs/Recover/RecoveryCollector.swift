@@ -40,6 +40,16 @@ final class RecoveryCollector {
         backups[placement]?.first { $0.place.id == id }?.location
     }
 
+    /// The furthest backup that is behind this one.
+    func backup(before id: String, of placement: String) -> String? {
+        let places = backups[placement]?.map(\.place) ?? []
+        guard let own = places.first(where: { $0.id == id }) else { return nil }
+        let isBefore = { (left: BackupPlace, right: BackupPlace) in
+            (left.position, left.id) < (right.position, right.id)
+        }
+        return places.filter { isBefore($0, own) }.max(by: isBefore)?.id
+    }
+
     func picture(_ client: FailoverClient, orders: DisasterOrders) async throws -> Picture {
         var picture = Picture(survey: try await FederationSurvey.takeEvenIfFenced(client))
         guard let survey = picture.survey else { return picture }

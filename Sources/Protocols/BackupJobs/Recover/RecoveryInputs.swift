@@ -1,4 +1,3 @@
-package import Backup
 package import ClientAPI
 package import NIOCore
 package import ObjectStorage
@@ -17,7 +16,7 @@ package struct RecoveryInputs {
     package var locations: [ObjectLocation] = []
     /// The paths of audit exports.
     package var exports: [String] = []
-    package var shares: [EpochShare] = []
+    package var shares: [ReleasedFile] = []
     package var approvals: [Claviger_V1_RecoverRequest.Approval] = []
     /// Where the text is written that approvers sign in files.
     package var requestPath: String?

@@ -26,6 +26,7 @@ package struct RecoveryReport: Encodable {
         @Nullable var node: String?
         let sources: [String]
         let text: String
+        let nodes: [String]
 
         init(_ need: PlanNeed) {
             kind = need.kind
@@ -33,6 +34,7 @@ package struct RecoveryReport: Encodable {
             _node = Nullable(wrappedValue: need.node)
             sources = need.sources.map(\.description)
             text = need.text
+            nodes = need.nodes
         }
     }
 

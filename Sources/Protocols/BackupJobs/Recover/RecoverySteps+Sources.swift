@@ -2,8 +2,10 @@ import Administration
 package import Backup
 import ClientAPI
 package import KeyModel
+import NIOCore
 import ObjectStorage
 import RecoveryPlanning
+import SwiftProtobuf
 
 /// The steps that read a remnant or a backup.
 extension RecoverySteps {
@@ -15,7 +17,9 @@ extension RecoverySteps {
 
     func merge(_ source: SourceName, into placement: String, isRehearsal: Bool) async throws -> StepResult {
         let report = try await atHolder(of: placement, for: source) { transfer, files in
-            try await transfer.merge(files, takingSecrets: inputs.takenSecrets, isRehearsal: isRehearsal)
+            try await explainingDamage(of: files, isBase: false) {
+                try await transfer.merge(files, takingSecrets: inputs.takenSecrets, isRehearsal: isRehearsal)
+            }
         }
         return isRehearsal ? StepResult(details: report.text) : StepResult(merge: report)
     }
@@ -67,7 +71,9 @@ extension RecoverySteps {
                 options.generation = try await archive.nextGeneration(after: manifest)
                 saved = manifest
             }
-            let found = try await transfer.restore(files, as: options)
+            let found = try await explainingDamage(of: files, isBase: true) {
+                try await transfer.restore(files, as: options)
+            }
             if found.federation?.isOfOtherFederation == true, inputs.succession == nil {
                 throw StepWaits(need: .copyOrOriginal(placement))
             }
@@ -130,26 +136,63 @@ extension RecoverySteps {
         SourceTransfer(client, placement: placement, node: node, approvals: inputs.approvals, timeout: inputs.timeout)
     }
 
-    /// Runs the body at the first holder that can open the source. Shares open it only at the node that they were
-    /// released to, and a holder may also have its epoch keys still.
+    /// Runs the body at the holder that is best able to open the source. Shares open it only at the node that they
+    /// were released to, and a holder may also have its epoch keys still.
     private func atHolder<Value>(
         of placement: String, for source: SourceName, _ body: (SourceTransfer, SourceFiles) async throws -> Value
     ) async throws -> Value {
         let holders = try holders(of: placement, for: source)
         return try await withFiles(of: source, in: placement) { files in
-            var required = 0
-            for node in holders {
-                do {
-                    return try await waitingForPeople(of: placement) {
-                        try await body(transfer(to: node, of: placement), files)
-                    }
-                } catch SourceObstacle.shares(let count) {
-                    required = count
-                    // The other holders have the same epoch keys.
-                    if case .backup(_, _, []) = files { break }
+            guard case .backup(let archive, let file, let given) = files else {
+                return try await waitingForPeople(of: placement) {
+                    try await body(transfer(to: holders[0], of: placement), files)
                 }
             }
-            throw StepWaits(need: .shares(placement, backup: source.id, node: holders[0], required: required))
+            let manifest = try BackupManifest(file: file)
+            let keys = given.isEmpty ? [:] : try await releaseKeys(of: holders, in: placement)
+            let sorting = ShareSorting(inputs.shares, for: manifest, voters: keys)
+            let node = sorting.best(of: holders) ?? holders[0]
+            let usable = SourceFiles.backup(archive, manifest: file, shares: sorting.shares(at: node))
+            do {
+                return try await waitingForPeople(of: placement) {
+                    try await body(transfer(to: node, of: placement), usable)
+                }
+            } catch SourceObstacle.shares(let required) {
+                throw StepWaits(
+                    need: .shares(
+                        placement, backup: source.id, node: node, required: required, faults: sorting.faults(at: node)))
+            }
+        }
+    }
+
+    /// The nodes by the names that shares have for their recipients.
+    private func releaseKeys(of nodes: [String], in placement: String) async throws -> [String: String] {
+        let request = Claviger_V1_BackupSettingsRequest.with { $0.placement = placement }
+        var names: [String: String] = [:]
+        for node in nodes {
+            let key: Claviger_V1_ReleaseKey = try await client.call(
+                .getReleaseKey, request, node: node, placement: placement, timeout: .seconds(5))
+            names[BackupCipher.name(of: Array(key.publicKey))] = node
+        }
+        return names
+    }
+
+    /// Adds the ways on to the failure of a step whose backup lacks chunks.
+    private func explainingDamage<Value>(
+        of files: SourceFiles, isBase: Bool, _ body: () async throws -> Value
+    ) async throws -> Value {
+        do {
+            return try await body()
+        } catch let failure as CommandFailure {
+            guard case .backup(let archive, let file, _) = files, let manifest = try? BackupManifest(file: file),
+                try await !archive.lacking(manifest.chunks).isEmpty
+            else { throw failure }
+            let older = isBase ? collector.backup(before: manifest.id, of: manifest.placement) : nil
+            let way = older == nil ? "give the backup up" : "go on from the backup before it"
+            let options = (older.map { "--from \($0) " } ?? "") + "--discard \(manifest.id)"
+            throw CommandFailure(
+                "\(failure): put an intact copy of it there, or \(way) by 'claviger recover \(manifest.placement) "
+                    + "\(options)'")
         }
     }
 
@@ -171,7 +214,7 @@ extension RecoverySteps {
         }
         return try await BackupArchive.using(location, placement: placement) { archive in
             let (manifest, file) = try await archive.manifest(source.id)
-            let shares = inputs.shares.filter { manifest.epochs.contains($0.label.epoch) }
+            let shares = inputs.shares.flatMap(\.shares).filter { manifest.epochs.contains($0.label.epoch) }
             return try await body(.backup(archive, manifest: file, shares: shares))
         }
     }
