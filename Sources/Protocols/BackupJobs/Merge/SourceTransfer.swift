@@ -56,12 +56,11 @@ package struct SourceTransfer {
         return report
     }
 
-    /// The report lists what only the source has, as far as it can be read. `files` is nil for a backup that is on the
-    /// placement's record and not at hand.
+    /// The report lists what only the source has, as far as it can be read. `files` is nil for a source that is on the
+    /// placement's record, and damaged or not at hand. Waiting for that one would take the whole time limit.
     package func discard(_ name: SourceName, files: SourceFiles?, isRehearsal: Bool) async throws -> MergeReport {
-        let files = files ?? (name.isRemnant ? .remnant(name) : nil)
         var report = MergeReport(of: name, isRehearsal: isRehearsal)
-        report.unreadable = "its files are not at hand"
+        report.unreadable = "its files are damaged or not at hand"
         do {
             if let files { report = try await merge(files, takingSecrets: [], isRehearsal: true) }
         } catch  where !Task.isCancelled {
