@@ -12,10 +12,18 @@ enum KeyDecoders {
             row("placement-row") { [PlacementRecord(placement: $0.placement, regions: KeySamples.regions)] },
             row("bucket-row") { [Bucket(rows: [$0.key.bytes, []])] },
             row("group-row") { [DirectoryGroup(id: 2, placement: $0.placement.name, replicas: [65537])] },
+            row("directory-remnant-row") { _ in [directoryRemnant] },
         ] + AccessDecoders.all + LifecycleDecoders.all + ResourceDecoders.all + KeyDetailDecoders.all
         + BindingDecoders.all + TransitDecoders.all + MigrationDecoders.all + ObjectDecoders.all
         + PartnerDecoders.all
         + PublicationDecoders.all
+
+    private static var directoryRemnant: DirectoryRemnant {
+        let trail = Trail(marks: [Trail.Mark(id: MarkID(high: 1, low: 2), term: 3, first: 4, last: 5)])
+        return DirectoryRemnant(
+            trail: trail, revocations: [Revocation(subject: "spiffe://d/x", reason: "lost", revokedAt: 6)],
+            writes: [LostWrite(at: trail.end, warning: "a policy was deleted")])
+    }
 
     private static let keyCommand = FuzzedDecoder(
         "key-command", from: "the log", shape: .protobuf, isCanonical: true,
