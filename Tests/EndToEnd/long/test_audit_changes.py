@@ -145,6 +145,12 @@ def test_the_released_command_line_reads_and_verifies_todays_records(shared_fede
     heads, keys, export = (tmp_path / name for name in ("heads.json", "keys.json", "export.jsonl"))
     heads.write_bytes(federation.claviger("audit", "heads", "eu", "--fresh").stdout)
     keys.write_bytes(federation.claviger("audit", "keys", "eu").stdout)
-    federation.claviger("audit", "export", "eu", "--jurisdiction", "EU", "--file", str(export))
-    for program in (old, "claviger"):
-        federation.run(program, "audit", "verify", "--file", str(export), "--keys", str(keys), "--heads", str(heads))
+    # Today's exporter writes marks as fields, which a release knows as little as 0.2 knows traces.
+    for exporter, verifiers in ((old, (old, "claviger")), ("claviger", ("claviger",))):
+        export.unlink(missing_ok=True)
+        federation.run(exporter, "audit", "export", "eu", "--jurisdiction", "EU", "--file", str(export))
+        assert deleted in export.read_text(encoding="utf-8")
+        for program in verifiers:
+            federation.run(
+                program, "audit", "verify", "--file", str(export), "--keys", str(keys), "--heads", str(heads)
+            )
