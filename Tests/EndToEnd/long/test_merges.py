@@ -1,10 +1,23 @@
 """`claviger recover` merges, discards and restores the backups and remnants of a history that has lost."""
 
 import json
+from concurrent.futures import ThreadPoolExecutor
 from contextlib import closing
 
 import pytest
-from disasters import CENTRAL, NORTH, WEST, await_voters, launch, recover, rejoin_with_stores
+from disasters import (
+    CENTRAL,
+    NORTH,
+    WEST,
+    await_voters,
+    data_of,
+    insist,
+    launch,
+    lose,
+    recover,
+    rejoin_with_stores,
+    start_with_learners,
+)
 from grpc_calls import PROTOS, Connection
 from restore_site import RestoreSite
 from two_histories import leave_north_behind, rotate
@@ -188,6 +201,113 @@ def test_a_remnant_with_approvers_of_its_own_waits_for_their_signatures(site):
     site.expect_opens("lost")
     assert site.get("lost") == "value"
     site.await_no_remnant()
+
+
+@pytest.mark.parametrize("fate", ["damaged", "absent"])
+def test_a_remnant_that_is_out_of_reach_is_not_discarded_without_its_own_approvers(site, fate):
+    leave_north_behind(site.federation, "eu/acme/orders")
+    site.insist("key create eu/acme/lost")
+    site.name_approvers()
+    site.go_on_from_north()
+    site.bring_others_back()
+    assert "approvals" in needs(site.recover(code=3))
+    (folder,) = (data_of(site.federation, WEST) / "remnants/eu").iterdir()
+    site.federation.kill(WEST)
+    if fate == "damaged":
+        (folder / "manifest").write_bytes(b"damage")
+        launch(site.federation, WEST)
+        wait_for("the damage shows", lambda: "broken-remnant" in needs(site.recover(code=3)))
+
+    discard = f"--discard {WEST}/{folder.name}"
+    assert site.recover(f"{discard} --request eu.request", code=3)["done"] == []
+    # The remnant of the other node waits for the same approvers, and may have written the file last.
+    other = next((data_of(site.federation, CENTRAL) / "remnants/eu").iterdir())
+    site.recover(f"{discard} --discard {CENTRAL}/{other.name} --request eu.request", code=3)
+    signed = []
+    for turn in range(2):
+        site.claviger(f"approval sign eu.request --key dora.key --out {turn}.approval --yes")
+        signed.append(f"--approval {turn}.approval")
+        both = f"{discard} --discard {CENTRAL}/{other.name} --request eu.request {' '.join(signed)}"
+        report = site.recover(both, code=3 if turn == 0 or fate == "absent" else 0)
+        assert [step["kind"] for step in report["done"]] == ["discard"]
+    if fate == "absent":
+        launch(site.federation, WEST)
+    site.await_no_remnant()
+
+
+def test_two_operators_merge_one_backup_at_once(site):
+    second = f"spiffe://{TRUST_DOMAIN}/operator/second"
+    site.permit("second", second, ["recoverPlacement", "restoreBackup"])
+    first = site.back_up()
+    keys = [f"lost-{number}" for number in range(12)]
+    site.create(*keys)
+    for key in keys:
+        site.put(key, key)
+    site.go_back(first)
+    site.claviger(f"ca issue --ca .local/ca --uri {second} --out second")
+
+    with ThreadPoolExecutor() as pool:
+        reports = list(pool.map(site.recover, [FROM_BACKUPS, f"{FROM_BACKUPS} --identity second"]))
+
+    assert any(report["merges"] for report in reports)
+    for key in keys:
+        site.expect_opens(key)
+        assert site.get(key) == key
+
+
+def test_files_of_shares_that_do_not_count_are_explained_and_do_no_harm(site):
+    site.back_up()
+    site.lose_everything()
+    site.release(CENTRAL)
+    site.release(NORTH)
+    start = "--backups vault/backups --original-is-lost"
+    given = f"--share ann.{NORTH} --share ./ann.{NORTH} --share bob.{CENTRAL}"
+    (need,) = site.recover(f"{start} {given}", code=3)["needs"]
+    assert need["node"] == CENTRAL and f"; ./ann.{NORTH} was released to {NORTH}" in need["text"]
+    (need,) = site.recover(f"{start} --share ann.{NORTH} --share ./ann.{NORTH}", code=3)["needs"]
+    assert need["node"] == NORTH and f"./ann.{NORTH} is of the same custodian as ann.{NORTH}" in need["text"]
+    site.recover(f"{start} {given} --share bob.{NORTH}")
+    site.expect_opens("orders")
+
+
+def test_a_backup_that_lacks_a_chunk_names_the_way_to_the_one_before(site):
+    first = site.back_up()
+    site.create("lost")
+    second = site.back_up()
+    chunk = (set(site.manifest(second)["chunks"]) - set(site.manifest(first)["chunks"])).pop()
+    next((site.folder / "vault/backups/eu").rglob(chunk)).unlink()
+    site.lose_everything()
+    site.release()
+
+    (need,) = site.recover(f"{FROM_BACKUPS} --original-is-lost", code=1)["needs"]
+    way = f"--from {first} --discard {second}"
+    assert f"'claviger recover eu {way}'" in need["text"]
+    site.recover(f"{FROM_BACKUPS} --original-is-lost {way}")
+    site.expect_opens("orders")
+
+
+def test_a_placement_without_a_replica_or_a_backup_starts_empty_on_an_order(start_federation, tmp_path):
+    federation = start_with_learners(start_federation, tmp_path, "  us: {jurisdictions: [US], replicas: 3}\n")
+    federation.allow(placement="us", tenant="acme", actions=["manage", "read"])
+    insist(federation, "key", "create", "us/acme/lost")
+    holders = ["us-4", "us-5", "us-6"]
+    lose(federation, *holders)
+    launch(federation, *holders)
+
+    def run(*options):
+        result = federation.claviger("recover", *options, "--output", "json", check=False)
+        return result.code, json.loads(result.stdout or "{}")
+
+    def backups_needed():
+        return [need for need in run("--yes")[1]["needs"] if need["kind"] == "backups"]
+
+    assert "'claviger recover us --from serving'" in wait_for("the plan needs backups", backups_needed)[0]["text"]
+    assert run("us", "--from", "serving")[0] != 0 and backups_needed()
+    code, report = run("us", "--from", "serving", "--yes")
+    assert (code, [step["kind"] for step in report["done"]]) == (0, ["start-empty"]), report
+    federation.allow(placement="us", tenant="acme", actions=["manage", "read"])
+    insist(federation, "key", "create", "us/acme/lost")
+    assert run("--yes")[0] == 0
 
 
 def test_open_rows_give_way_to_a_remnant_and_are_merged_afterwards(site):
