@@ -85,6 +85,7 @@ BACKUPS = {
     "FinishRedo": of_placement(attempt=1),
     "OpenPlacement": of_placement(attempt=1),
     "ForgoRestore": of_placement(),
+    "StartEmpty": of_placement(),
     "DescribeHistory": of_placement(),
     "NoteBackup": Sample(
         Names.PLACEMENT, lambda s: {"placement": s.placement, "manifest": s.manifest()}, {"manifest": b"junk"}
