@@ -197,7 +197,7 @@ extension KeyCommand.Body {
         case .lifecycle(let command): caseName(of: command)
         case .transit(let command): "transit \(caseName(of: command.step))"
         case .backup(.history(let command)): caseName(of: command)
-        case .backup(.merge(.key(let key, _), let source)):
+        case .backup(.merge(.key(let key), let source)):
             "merge \(key.name) \(key.versions.map(\.number)) of \(source)"
         case .backup(.merge(let step, let source)): "merge \(caseName(of: step)) of \(source)"
         case .object(let command): caseName(of: command)
