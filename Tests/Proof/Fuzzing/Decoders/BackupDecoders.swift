@@ -6,7 +6,7 @@ import KeyReplication
 
 /// What a restore reads, and the commands of backups.
 enum BackupDecoders {
-    static let all = [command, manifest, share] + RestoreDecoders.all
+    static let all = [command, manifest, share] + RestoreDecoders.all + HistoryDecoders.all
 
     private static let custodians = ["a", "b"].enumerated().map {
         Custodian(principal: "spiffe://d/\($1)", publicKey: [UInt8](repeating: UInt8($0), count: 1216))
@@ -61,7 +61,9 @@ enum BackupDecoders {
             second.chunks = [String(repeating: "01", count: 32)]
             second.federationChunks = 1
             second.sharesLocation = "file://a/b"
-            return try [manifest, second].map { Array(try $0.sealed(by: cipher).prefix { $0 != 0x0a }) }
+            var third = second
+            (third.format, third.trail, third.copy) = (3, HistoryDecoders.trail, 7)
+            return try [manifest, second, third].map { Array(try $0.sealed(by: cipher).prefix { $0 != 0x0a }) }
         },
         examine: { input in
             let signed = input + [0x0a, 0x0a]

@@ -147,7 +147,9 @@ enum DiskDecoders {
         seeds: {
             var record = AuditRecord(time: 0, action: "é", decision: .allow, outcome: .done, node: "a", region: "b")
             record.change = AuditedChange(group: 2, term: 7, index: 43)
-            return [Array(ExportedRecord(log: "a", sequence: 9, record: record).json.utf8)]
+            return try [record, HistoryDecoders.markedRecord()].map {
+                Array(ExportedRecord(log: "a", sequence: 9, record: $0).json.utf8)
+            }
         }, decode: { ExportedRecord(json: $0) }, encode: { Array($0.json.utf8) })
 
     private static let auditRecord = FuzzedDecoder(
@@ -169,7 +171,10 @@ enum DiskDecoders {
             full.effect = AuditEffect(parsing: "enabled -> disabled", action: full.action)
             let bare = AuditRecord(
                 time: -1, action: "", decision: .undecided, outcome: .init(.unauthenticated), node: "", region: "")
-            return [AuditRecordCodec.encode(full, sequence: 9), AuditRecordCodec.encode(bare, sequence: 1)]
+            return [
+                AuditRecordCodec.encode(full, sequence: 9), AuditRecordCodec.encode(bare, sequence: 1),
+                AuditRecordCodec.encode(try HistoryDecoders.markedRecord(), sequence: 2),
+            ]
         }, decode: { AuditRecordCodec.decode($0).map { Audited(sequence: $0.sequence, record: $0.record) } },
         encode: { AuditRecordCodec.encode($0.record, sequence: $0.sequence) })
 }
