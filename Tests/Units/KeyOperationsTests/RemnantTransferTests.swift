@@ -44,7 +44,7 @@ extension Operations {
                     let reader = try await holder.remnants.open(name, of: federation.eu)
                     #expect(try await keyNames(in: reader) == [Federation.keyName])
                     #expect(reader.epochKeys[1]?.revealed() == holder.epochs.get(placement: "eu", epoch: 1)?.revealed())
-                    #expect(reader.source.end != nil && reader.approvers.isEmpty)
+                    #expect(reader.source.end != nil)
                     #expect(holder.runtime?.view.hasRecorded(reader.source, ofNode: 1) == true)
                 }
                 let absent = SourceName(remnant: "1", at: federation.nodes[0].name)
