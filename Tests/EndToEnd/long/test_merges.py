@@ -287,7 +287,7 @@ def test_a_backup_that_lacks_a_chunk_names_the_way_to_the_one_before(site):
 
 
 def test_a_placement_without_a_replica_or_a_backup_starts_empty_on_an_order(start_federation, tmp_path):
-    federation = start_with_learners(start_federation, tmp_path, "  us: {jurisdictions: [US], replicas: 3}\n")
+    federation = start_with_learners(start_federation, tmp_path, "  us: {jurisdictions: [US], replicas: 3, survive: node}\n")
     federation.allow(placement="us", tenant="acme", actions=["manage", "read"])
     insist(federation, "key", "create", "us/acme/lost")
     holders = ["us-4", "us-5", "us-6"]
