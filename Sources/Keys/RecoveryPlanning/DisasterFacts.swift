@@ -83,7 +83,9 @@ package struct DisasterFacts: Hashable, Sendable {
     package struct Placement: Hashable, Sendable {
         package let name: String
         package var group = Group()
-        /// The nodes that the directory assigns as voters, and those without a vote.
+        /// Whether the directory has a group for it.
+        package var isAssigned = false
+        /// The voters, of which a fenced one may be missing until its next incarnation has come, and the non-voters.
         package var holders: [String] = []
         package var nonVoters: [String] = []
         /// How many voters its rule asks for.
@@ -115,6 +117,7 @@ package struct DisasterFacts: Hashable, Sendable {
         /// The source that is being restored, or for which the rows are given up.
         package var successor: SourceName?
         package var openWarnings: UInt64 = 0
+        package var hasLateWarnings = false
         /// The sources that the placement has on record, and that are neither merged nor discarded.
         package var openSources: [SourceName] = []
 

@@ -10,9 +10,9 @@ extension DisasterPlan {
         if let node = placement.forgottenAt {
             let isPossible = facts.node(node)?.takesPart == true
             let isPlanned = add(.adopt(name, at: node), isReady: isReady && isPossible, facts)
-            guard !isPlanned, !placement.holders.isEmpty else { return }
+            guard !isPlanned, placement.isAssigned else { return }
         }
-        guard !placement.holders.isEmpty else { return add(.topology(name)) }
+        guard placement.isAssigned else { return add(.topology(name)) }
         if placement.group.hasRivalLeaders { return add(.network(name)) }
         guard placement.group.hasMajority else { return planGroup(of: placement, facts, isReady: isReady) }
         guard let rows = placement.rows else { return }
@@ -43,7 +43,8 @@ extension DisasterPlan {
         let group = placement.group
         if facts.canElect(group) { return add(.election(name), facts) }
         let survivors = facts.survivors(of: group).map(\.node)
-        let canFound = (placement.holders + placement.nonVoters).allSatisfy { facts.node($0)?.takesPart == true }
+        let founders = placement.holders + placement.nonVoters
+        let canFound = !placement.holders.isEmpty && founders.allSatisfy { facts.node($0)?.takesPart == true }
         let returning = entries.map(\.step).filter { $0.kind == PlanStep.rejoinWithStores(node: "").kind }
         if let best = facts.replicas(of: group, at: survivors + returning.compactMap(\.node)).first {
             let lost = Set(facts.lostVoters(of: group) + placement.holders + placement.nonVoters)

@@ -53,7 +53,9 @@ struct NodeResources {
         let configuration = AuditConfiguration(
             directory: settings.auditPath, node: settings.node.name, region: settings.node.region)
         audit = try AuditLog(configuration, metrics: metrics)
-        changes = ChangeAuditor(audit: audit, configuration: configuration)
+        changes = ChangeAuditor(audit: audit, configuration: configuration) { [directory] in
+            directory.state.cluster?.copyMark
+        }
         admission = try CertificateAdmission(material, regions: settings.topology.regions.map(KeyModel.Region.init)) {
             [directory] in directory.state
         }

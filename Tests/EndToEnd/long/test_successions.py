@@ -53,7 +53,9 @@ def test_a_copy_and_its_original_leave_each_other_alone(federation):
     assert (restored["backup"], restored["copy"]) == (second, True)
     site.expect_opens("orders")
     wait_for("the restore's turnover is complete", lambda: site.json("placement epochs eu")["complete"])
+    site.claviger("key disable eu/acme/orders")
     site.claviger(f"audit export --node {WEST} --jurisdiction EU --file copy.jsonl")
+    assert site.json("recover eu --audit copy.jsonl --dry-run")["steps"] == []
     effects = [record["effect"] for record in site.records("copy.jsonl")]
     assert "placement eu noted as copied" in effects
     assert not [effect for effect in effects if "turned away" in effect]
@@ -77,6 +79,9 @@ def test_a_copy_and_its_original_leave_each_other_alone(federation):
     assert site.json("backup verify eu --from vault/backups")["backup"] == newest
     assert site.json(PRUNE)["removed"] == [first, second]
     assert site.json("recover eu --backups vault/backups --dry-run")["steps"] == []
+    for command in ("recover --yes", "placement open eu --redo"):
+        assert "has records of a copy" in site.refusal(f"{command} --audit copy.jsonl")
+    site.expect_opens("orders")
 
     site.lose_everything()
     assert json.loads(site.insist(f"{site.release()} --yes --output json").stdout)["backup"] == newest

@@ -26,6 +26,7 @@ extension DisasterFacts {
         facts.nodes = ["a", "b", "c", "d", "e"].map { Node($0, .member) }
         facts.directory = group(of: facts.nodes.map(\.name))
         var placement = Placement("eu")
+        placement.isAssigned = true
         placement.holders = ["a", "b", "c"]
         placement.group = group(of: placement.holders)
         placement.rows = Rows()

@@ -30,6 +30,8 @@ package struct HistoryLedger: Hashable, Sendable {
     /// Count all warnings, and those that were acknowledged.
     package var raised: UInt64 = 0
     package var acknowledged: UInt64 = 0
+    /// What `raised` was after the last warning that found the placement open.
+    package var raisedWhileOpen: UInt64 = 0
     /// The last marks of the rows that this group has given up for a restore. A replica that lags may still have them.
     package var replacedMarks: [Trail.Mark] = []
     /// When a restore or a recovery last took the rows back, in milliseconds since 1970; zero for never. No lost
@@ -42,6 +44,9 @@ package struct HistoryLedger: Hashable, Sendable {
 
     /// How many warnings wait for an operator. It is above the count of `warnings` if some did not fit.
     package var openWarnings: UInt64 { raised - min(raised, acknowledged) }
+
+    /// Whether a warning waits that came too late to hold the placement. Over the others an operator has opened it.
+    package var hasLateWarnings: Bool { raisedWhileOpen > acknowledged }
 
     /// Nil if it is not on record.
     package func source(_ name: SourceName) -> MergeSource? { sources.first { $0.name == name } }

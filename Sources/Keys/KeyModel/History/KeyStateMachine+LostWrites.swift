@@ -19,6 +19,9 @@ extension KeyStateMachine {
             }
             history.ledger.warn(write.warning)
         }
+        if history.ledger.raised != before.raised, table.placement()?.restoration == nil {
+            history.ledger.raisedWhileOpen = history.ledger.raised
+        }
         if history.ledger != before { table.setLedger(history.ledger) }
     }
 

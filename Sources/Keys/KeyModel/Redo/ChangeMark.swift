@@ -10,21 +10,33 @@ package struct ChangeMark: Hashable, Sendable {
     package let place: TrailPlace?
     /// The root of the directory's trail, for a write of the directory. Nil for a write of a placement.
     package let directory: MarkID?
+    /// The `copyMark` of the federation that has made the change. What a rehearsal takes away is no loss elsewhere.
+    package let copy: UInt64?
     package private(set) var redo: Redo
 
-    package init(at place: TrailPlace?, inDirectory root: MarkID? = nil, _ redo: Redo) {
+    package init(at place: TrailPlace?, inDirectory root: MarkID? = nil, inCopy copy: UInt64? = nil, _ redo: Redo) {
         self.place = place
         directory = root
+        self.copy = copy
         self.redo = redo
         if !redo.isHarmless { self.redo = redo.fitted(into: Self.longestTexts - placeText.utf8.count) }
     }
 
-    /// The place, or `-` for none. That of a write of the directory has `ROOT/` before it.
-    package var placeText: String { (directory.map { "\($0)/" } ?? "") + (place?.text ?? "-") }
+    /// The mark as a node records it, whose federation has this `copyMark`.
+    package func made(inCopy copy: UInt64?) -> ChangeMark {
+        copy == nil ? self : ChangeMark(at: place, inDirectory: directory, inCopy: copy, redo)
+    }
+
+    /// The place, or `-` for none. `ROOT/` precedes it for a write of the directory, and `COPY:` precedes both in a copy.
+    package var placeText: String {
+        (copy.map { "\($0):" } ?? "") + (directory.map { "\($0)/" } ?? "") + (place?.text ?? "-")
+    }
 
     /// Nil unless `placeText` and `Redo.text` can have made the texts.
     package init?(placeText: String, redoText: String) {
-        let parts = placeText.split(separator: "/").map(String.init)
+        let halves = placeText.split(separator: ":")
+        let parts = halves.last?.split(separator: "/").map(String.init) ?? []
+        copy = halves.count == 2 ? UInt64(halves[0]) : nil
         guard redoText.utf8.count <= Self.longestTexts, let redo = Redo(text: redoText) else { return nil }
         place = parts.last.flatMap(TrailPlace.init(text:))
         directory = parts.count == 2 ? MarkID(hexadecimal: parts[0]) : nil

@@ -150,6 +150,7 @@ extension HistoryLedger: StoredRow {
         warnings = proto.warnings
         raised = proto.raised
         acknowledged = proto.acknowledged
+        raisedWhileOpen = proto.raisedWhileOpen
         replacedMarks = try proto.replacedMarks.map(Trail.Mark.init(_:))
         wentBackAt = proto.wentBackAt
         arrivingKeys = try proto.arrivingKeys.map { row throws(CodecError) in
@@ -165,6 +166,7 @@ extension HistoryLedger: StoredRow {
         row.warnings = warnings
         row.raised = raised
         row.acknowledged = acknowledged
+        row.raisedWhileOpen = raisedWhileOpen
         row.replacedMarks = replacedMarks.map(\.proto)
         row.wentBackAt = wentBackAt
         row.arrivingKeys = arrivingKeys.map { key in

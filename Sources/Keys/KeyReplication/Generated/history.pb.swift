@@ -214,6 +214,8 @@ package nonisolated struct ProtoLedgerRow: Sendable {
 
   package var arrivingKeys: [ProtoLedgerRow.ArrivingKey] = []
 
+  package var raisedWhileOpen: UInt64 = 0
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package nonisolated struct ArrivingKey: Sendable {
@@ -673,7 +675,7 @@ nonisolated extension ProtoLostWriteRow: SwiftProtobuf.Message, SwiftProtobuf._M
 
 nonisolated extension ProtoLedgerRow: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".LedgerRow"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}sources\0\u{1}branches\0\u{3}pending_steps\0\u{1}warnings\0\u{1}raised\0\u{1}acknowledged\0\u{4}\u{4}replaced_marks\0\u{3}went_back_at\0\u{4}\u{5}arriving_keys\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}sources\0\u{1}branches\0\u{3}pending_steps\0\u{1}warnings\0\u{1}raised\0\u{1}acknowledged\0\u{4}\u{4}replaced_marks\0\u{3}went_back_at\0\u{4}\u{5}arriving_keys\0\u{3}raised_while_open\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -690,6 +692,7 @@ nonisolated extension ProtoLedgerRow: SwiftProtobuf.Message, SwiftProtobuf._Mess
       case 10: try { try decoder.decodeRepeatedMessageField(value: &self.replacedMarks) }()
       case 11: try { try decoder.decodeSingularInt64Field(value: &self.wentBackAt) }()
       case 16: try { try decoder.decodeRepeatedMessageField(value: &self.arrivingKeys) }()
+      case 17: try { try decoder.decodeSingularUInt64Field(value: &self.raisedWhileOpen) }()
       default: break
       }
     }
@@ -723,6 +726,9 @@ nonisolated extension ProtoLedgerRow: SwiftProtobuf.Message, SwiftProtobuf._Mess
     if !self.arrivingKeys.isEmpty {
       try visitor.visitRepeatedMessageField(value: self.arrivingKeys, fieldNumber: 16)
     }
+    if self.raisedWhileOpen != 0 {
+      try visitor.visitSingularUInt64Field(value: self.raisedWhileOpen, fieldNumber: 17)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -736,6 +742,7 @@ nonisolated extension ProtoLedgerRow: SwiftProtobuf.Message, SwiftProtobuf._Mess
     if lhs.replacedMarks != rhs.replacedMarks {return false}
     if lhs.wentBackAt != rhs.wentBackAt {return false}
     if lhs.arrivingKeys != rhs.arrivingKeys {return false}
+    if lhs.raisedWhileOpen != rhs.raisedWhileOpen {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -87,7 +87,11 @@ struct AuditFiles: ParsableArguments {
     @Option(help: ArgumentHelp("A file of JSON lines from `audit export`. Can be repeated.", valueName: "file"))
     var audit: [String] = []
 
-    func read(placement: String) throws -> AuditEvidence { try AuditEvidence.read(audit, placement: placement) }
+    func read(placement: String, for federation: FederationOptions) async throws -> AuditEvidence {
+        let evidence = try AuditEvidence.read(audit, placement: placement)
+        if evidence.hasRecordsOfCopies { try evidence.checkUse(inCopy: await federation.backupOwner()?.copy) }
+        return evidence
+    }
 }
 
 extension FederationOptions {

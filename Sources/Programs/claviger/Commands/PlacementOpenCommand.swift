@@ -45,7 +45,7 @@ struct PlacementOpenCommand: AsyncParsableCommand {
     }
 
     func run() async throws {
-        let records = try evidence.read(placement: placement.name)
+        let records = try await evidence.read(placement: placement.name, for: federation)
         if redo { try PlacementOpening.check(records) }
         let result = try await CommandFailure.ifUnsupported {
             try await federation.use { try await open(by: $0, records) }

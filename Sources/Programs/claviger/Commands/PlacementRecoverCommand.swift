@@ -98,7 +98,7 @@ struct PlacementRecoverCommand: AsyncParsableCommand {
 
     private func recover(_ asked: Claviger_V1_RecoverRequest, _ client: FailoverClient) async throws -> Result {
         var call = asked
-        let records = try evidence.read(placement: call.placement)
+        let records = try await evidence.read(placement: call.placement, for: federation)
         if redo { try PlacementOpening.check(records) }
         let plan = try await plan(call, client)
         guard let best = plan.survivors.first else { throw CommandFailure("the node reported no surviving replica") }

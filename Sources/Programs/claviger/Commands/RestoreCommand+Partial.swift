@@ -61,7 +61,7 @@ extension RestoreCommand {
 
     func restore(_ part: Part) async throws {
         let shares = try released.read()
-        let records = try evidence.read(placement: placement.name)
+        let records = try await evidence.read(placement: placement.name, for: federation)
         if redo { try PlacementOpening.check(records) }
         let choice = try choice()
         let result = try await choice.source.use { archive in

@@ -150,7 +150,7 @@ struct RestoreCommand: AsyncParsableCommand {
     private func restoreWhole() async throws {
         let began = ContinuousClock.now
         let shares = try released.read()
-        let records = try evidence.read(placement: placement.name)
+        let records = try await evidence.read(placement: placement.name, for: federation)
         if redo { try PlacementOpening.check(records) }
         let choice = try choice()
         var result = try await choice.source.use { archive in

@@ -73,6 +73,7 @@ extension FederationSurvey {
     {
         var placement = DisasterFacts.Placement(described.name)
         placement.group = group
+        placement.isAssigned = described.group != 0
         placement.holders = described.voters
         placement.nonVoters = described.nonVoters
         placement.fullVoterCount = Int(described.replicas)
@@ -127,6 +128,7 @@ extension DisasterFacts.Rows {
         awaitsSources = status.rows.awaitsSources
         successor = SourceName(status.rows.successor)
         openWarnings = status.rows.openWarnings
+        hasLateWarnings = status.rows.hasLateWarnings_p
         openSources = status.rows.openSources.compactMap(SourceName.init(_:))
     }
 }

@@ -31,8 +31,9 @@ extension RecoveryHints {
         }
         for need in plan.needs where !Self.hasOtherFinding(need, facts) {
             // The released `--redo` opens a placement in spite of its warnings, and the doctor passed after that.
-            let isOpen = facts.placements.contains { $0.name == need.placement && $0.rows?.stage == nil }
-            let severity: Diagnosis.Severity = if case .open = need, isOpen { .warning } else { .failure }
+            let rows = facts.placements.first { $0.name == need.placement }?.rows
+            let isAccepted = rows?.stage == nil && rows?.hasLateWarnings != true
+            let severity: Diagnosis.Severity = if case .open = need, isAccepted { .warning } else { .failure }
             findings.append(Self.finding(severity, about: need.placement, need.summary, advice: need.text))
         }
     }

@@ -55,6 +55,7 @@ final class RecoveryCollector {
         guard let survey = picture.survey else { return picture }
         // A caller without the right to ask learns nothing, which must not read as the loss of every node.
         if survey.federation.groups.isEmpty { _ = try survey.answers[survey.federation.answeredBy]?.get() }
+        try evidence(of: "").checkUse(inCopy: BackupOwner(survey.federation).copy)
         picture.facts = survey.disasterFacts
         picture.facts.orders = orders
         if let name = orders.placement, !picture.facts.placements.contains(where: { $0.name == name }) {

@@ -336,6 +336,9 @@ package nonisolated struct Claviger_V1_RowsStatus: Sendable {
   /// The sources on record that are neither merged nor discarded.
   package var openSources: [String] = []
 
+  /// Whether some of the open warnings were raised after the placement had opened.
+  package var hasLateWarnings_p: Bool = false
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -1003,7 +1006,7 @@ nonisolated extension Claviger_V1_History.Source.State: SwiftProtobuf._ProtoName
 
 nonisolated extension Claviger_V1_RowsStatus: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".RowsStatus"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}end\0\u{3}is_empty\0\u{1}stage\0\u{3}awaits_sources\0\u{1}successor\0\u{3}open_warnings\0\u{3}open_sources\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}end\0\u{3}is_empty\0\u{1}stage\0\u{3}awaits_sources\0\u{1}successor\0\u{3}open_warnings\0\u{3}open_sources\0\u{3}has_late_warnings\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1018,6 +1021,7 @@ nonisolated extension Claviger_V1_RowsStatus: SwiftProtobuf.Message, SwiftProtob
       case 5: try { try decoder.decodeSingularStringField(value: &self.successor) }()
       case 6: try { try decoder.decodeSingularUInt64Field(value: &self.openWarnings) }()
       case 7: try { try decoder.decodeRepeatedStringField(value: &self.openSources) }()
+      case 8: try { try decoder.decodeSingularBoolField(value: &self.hasLateWarnings_p) }()
       default: break
       }
     }
@@ -1049,6 +1053,9 @@ nonisolated extension Claviger_V1_RowsStatus: SwiftProtobuf.Message, SwiftProtob
     if !self.openSources.isEmpty {
       try visitor.visitRepeatedStringField(value: self.openSources, fieldNumber: 7)
     }
+    if self.hasLateWarnings_p != false {
+      try visitor.visitSingularBoolField(value: self.hasLateWarnings_p, fieldNumber: 8)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1060,6 +1067,7 @@ nonisolated extension Claviger_V1_RowsStatus: SwiftProtobuf.Message, SwiftProtob
     if lhs.successor != rhs.successor {return false}
     if lhs.openWarnings != rhs.openWarnings {return false}
     if lhs.openSources != rhs.openSources {return false}
+    if lhs.hasLateWarnings_p != rhs.hasLateWarnings_p {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -74,6 +74,7 @@ extension Claviger_V1_RowsStatus {
         awaitsSources = record?.restoration?.awaitsSources ?? false
         successor = record?.successor ?? ""
         openWarnings = history.ledger.openWarnings
+        hasLateWarnings_p = history.ledger.hasLateWarnings
         openSources = history.openSources.map(\.name.description)
     }
 }

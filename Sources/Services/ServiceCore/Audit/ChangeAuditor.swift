@@ -31,11 +31,15 @@ package final class ChangeAuditor: Sendable {
 
     private let audit: AuditLog
     private let configuration: AuditConfiguration
+    private let copyMark: @Sendable () -> UInt64?
     private let cursors = Mutex<[GroupID: ChangeCursor]>([:])
     private let signals = AsyncStream.makeStream(of: Void.self, bufferingPolicy: .bufferingNewest(1))
 
-    /// `configuration` is that of `audit`.
-    package init(audit: AuditLog, configuration: AuditConfiguration) {
+    /// `configuration` is that of `audit`. `copyMark` returns that of the federation.
+    package init(
+        audit: AuditLog, configuration: AuditConfiguration, copyMark: @escaping @Sendable () -> UInt64? = { nil }
+    ) {
+        self.copyMark = copyMark
         self.audit = audit
         self.configuration = configuration
     }
@@ -162,13 +166,14 @@ package final class ChangeAuditor: Sendable {
     private func rows(of change: AppliedChange, at place: AuditedChange, in placement: String) -> [EncodedRecord] {
         let keyID = change.outcome?.key?.id.bytes
         let body = change.command.body
+        let mark = change.mark?.made(inCopy: copyMark())
         let notes = change.facts?.auditNotes ?? body.auditNotesWithoutFacts
         let details = body.auditDetails
         let lacksNotes = AuditRecord.mayLackNotes(carried: change.header.auditRecord)
         let isComplete = notes.isEmpty && details.isEmpty && !lacksNotes
         if isComplete, let outcome = change.outcome, outcome.refusal == nil, outcome.secretVersion == nil,
             let patched = EncodedRecord(
-                patching: change.header.auditRecord, change: place, keyID: keyID, mark: change.mark)
+                patching: change.header.auditRecord, change: place, keyID: keyID, mark: mark)
         {
             return [patched]
         }
@@ -177,7 +182,7 @@ package final class ChangeAuditor: Sendable {
             ?? ownRecord(
                 "audit.unreadable", in: placement, effect: .node(.unreadableChange(principal: change.header.principal)))
         record.change = place
-        record.mark = change.mark
+        record.mark = mark
         // A caller's reason may end like the mark of missing notes, but the notes of such a command always fit.
         if lacksNotes, !body.mayHaveReason { record.restoreNotes(body.auditNotes) }
         if change.outcome?.refusal == nil { record.notes += notes }

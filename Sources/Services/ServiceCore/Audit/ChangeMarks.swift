@@ -7,8 +7,10 @@ import Raft
 extension NodeCore {
     /// Notes in a record that its call has carried out a command of the directory, at this index of the log.
     package func mark(_ record: inout AuditRecord, after body: DirectoryCommand.Body, at index: UInt64) {
-        guard let trail = directory.state.cluster?.trail else { return }
-        record.mark = ChangeMark(after: record.mark, body, at: index, on: trail) ?? record.mark
+        guard let cluster = directory.state.cluster,
+            let mark = ChangeMark(after: record.mark, body, at: index, on: cluster.trail)
+        else { return }
+        record.mark = mark.made(inCopy: cluster.copyMark)
     }
 }
 

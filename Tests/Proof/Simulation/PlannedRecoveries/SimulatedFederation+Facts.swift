@@ -65,6 +65,7 @@ extension SimulatedFederation {
         var facts = DisasterFacts.Placement(row.placement.rawValue)
         facts.group = replicas(of: group)
         facts.holders = row.nodes.compactMap { state.node($0)?.name }
+        facts.isAssigned = true
         facts.fullVoterCount = row.nodes.count
         facts.nonVoters = row.nonVoterNodes.compactMap { state.node($0)?.name }
         let view = facts.group.hasMajority ? confirmedRows(of: group) : nil
@@ -130,6 +131,7 @@ extension DisasterFacts.Rows {
         awaitsSources = record.restoration?.awaitsSources == true
         successor = SourceName(record.restoring) ?? record.restoration.flatMap { SourceName($0.successor) }
         openWarnings = history.ledger.openWarnings
+        hasLateWarnings = history.ledger.hasLateWarnings
         openSources = history.openSources.map(\.name)
     }
 }

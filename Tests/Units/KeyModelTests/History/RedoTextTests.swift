@@ -65,9 +65,14 @@ struct RedoTextTests {
         let marks = [
             ChangeMark.unwritten, ChangeMark(at: Self.place, .narrowing),
             ChangeMark(at: Self.place, inDirectory: Self.key, .harmless),
+            ChangeMark(at: Self.place, inDirectory: Self.key, inCopy: .max, .narrowing),
+            ChangeMark.unwritten.made(inCopy: 7),
         ]
         for mark in marks { #expect(ChangeMark(placeText: mark.placeText, redoText: mark.redo.text) == mark) }
-        for text in ["", "x", "x/\(Self.place.text)", "/\(Self.place.text)", "\(Self.key)/\(Self.key)/-"] {
+        for text in [
+            "", "x", ":-", "x:-", "07:-", "7:7:-", "x/\(Self.place.text)", "/\(Self.place.text)",
+            "\(Self.key)/\(Self.key)/-",
+        ] {
             #expect(ChangeMark(placeText: text, redoText: "harmless") == nil)
         }
     }
