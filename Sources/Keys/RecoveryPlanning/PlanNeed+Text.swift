@@ -58,7 +58,7 @@ extension PlanNeed {
                 + "deleted: run 'claviger recover \(name) --merge \(source)'. \(Self.discard(source, of: name))"
         case .leftover(let name, let source):
             return "a merge has left something in \(source.phrase): 'claviger recover \(name) --merge \(source)' lists "
-                + "it, and '--take-secret PATH' takes a secret's value. \(Self.discard(source, of: name))"
+                + "it, and '--take-secret NAME' takes a secret's value. \(Self.discard(source, of: name))"
         case .brokenRemnant(let name, let node):
             return "\(node) cannot read or write its remnant of \(name): keep its disk, and see 'claviger doctor' and "
                 + "the node's log"
@@ -92,7 +92,7 @@ extension PlanNeed {
         "with its disk if that still exists, because it may have the only copy of a key, or else with an empty one"
 
     private static let withoutAbsentNodes =
-        "If a machine is lost for good and the federation is new, set it up again from a topology without that node"
+        "If a machine is lost for good and the federation is new, set it up again with another node in its place"
 
     private static func discard(_ source: SourceName, of name: String) -> String {
         "To give it up for good, run 'claviger recover \(name) --discard \(source)'"

@@ -125,6 +125,7 @@ def test_a_backup_brings_its_keys_and_secrets_and_no_right(site):
     site.refusal("decrypt --identity intruder", stdin=site.ciphertexts["lost"])
 
     take = f"{FROM_BACKUPS} --merge {source} --take-secret {SECRETS}/both"
+    assert "the whole name" in site.refusal(f"recover eu --yes --merge {source} --take-secret secret/both")
     site.permit("blind", site.federation.operator, ["readSecret"], "forbid", secrets={"tenant": "acme"})
     assert "readSecret" in site.refusal(f"recover eu --yes {take}")
     site.claviger("policy delete eu blind")
@@ -134,6 +135,7 @@ def test_a_backup_brings_its_keys_and_secrets_and_no_right(site):
 
     # The source has another set of policies, so it may have taken access away.
     assert needs(report) == ["open"]
+    assert "may have taken access away" in site.refusal("doctor")
     site.claviger("placement open eu")
     assert site.recover("--backups vault/backups")["done"] == []
 
@@ -287,7 +289,9 @@ def test_a_backup_that_lacks_a_chunk_names_the_way_to_the_one_before(site):
 
 
 def test_a_placement_without_a_replica_or_a_backup_starts_empty_on_an_order(start_federation, tmp_path):
-    federation = start_with_learners(start_federation, tmp_path, "  us: {jurisdictions: [US], replicas: 3, survive: node}\n")
+    federation = start_with_learners(
+        start_federation, tmp_path, "  us: {jurisdictions: [US], replicas: 3, survive: node}\n"
+    )
     federation.allow(placement="us", tenant="acme", actions=["manage", "read"])
     insist(federation, "key", "create", "us/acme/lost")
     holders = ["us-4", "us-5", "us-6"]

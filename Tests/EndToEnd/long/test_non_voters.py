@@ -215,6 +215,17 @@ def test_a_non_voter_is_the_only_survivor(site):
     turn_over(site)
 
 
+def test_one_command_continues_from_a_non_voter_while_the_voters_stay_away(site):
+    ciphertext = create_key(site)
+    assert opens_at(site, SOUTH, KEY, ciphertext)
+    lose(site, *VOTERS)
+
+    report = json.loads(site.claviger("recover", "--yes", "--output", "json", check=False).stdout)
+
+    assert {need["kind"] for need in report["needs"]} == {"start-node"}
+    assert opens_at(site, SOUTH, KEY, ciphertext)
+
+
 def test_a_restore_names_the_lost_disk_of_a_holder_that_came_after_the_backup(site):
     ciphertext = create_key(site)
     name_custodians(site)

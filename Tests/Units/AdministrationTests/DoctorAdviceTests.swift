@@ -236,7 +236,14 @@ struct DoctorAdviceTests {
         #expect(statuses.findings.map(\.check) == [.history])
     }
 
-    @Test func `lost writes that may have taken access away fail the doctor only while they hold the placement`() {
+    @Test func `a lost write that turns up in an open placement fails the doctor`() {
+        let statuses = Self.with {
+            $0.change(group: Statuses.eu) { ($0.rows.openWarnings, $0.rows.hasLateWarnings_p) = (1, true) }
+        }
+        #expect(statuses.findings.map(\.severity) == [.failure])
+    }
+
+    @Test func `other lost writes fail the doctor only while they hold the placement`() {
         var statuses = Self.with { $0.change(group: Statuses.eu) { $0.rows.openWarnings = 2 } }
         #expect(statuses.findings.map(\.severity) == [.warning])
         statuses.change(group: Statuses.eu) { $0.rows.stage = "held" }

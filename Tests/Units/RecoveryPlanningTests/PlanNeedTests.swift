@@ -18,6 +18,27 @@ struct PlanNeedTests {
         #expect(facts.plan.readySteps.isEmpty)
     }
 
+    @Test func `a placement whose voters are all gone continues from its non-voter`() {
+        let facts = DisasterFacts.with {
+            $0.emptyHolders()
+            ($0.eu.holders, $0.eu.nonVoters) = ([], ["d"])
+            $0.eu.group.replicas = [.init(at: "d", .running, position: .at(10))]
+        }
+        #expect(facts.plan.readySteps == [.recover("eu", at: "d", givingUp: ["a", "b", "c"])])
+        #expect(facts.plan.needs == [])
+    }
+
+    @Test func `an order that names nothing is pointed out`() {
+        let facts = DisasterFacts.with {
+            $0.add(.backup, .open)
+            $0.orders.placement = "eu"
+            $0.orders.replacements = ["a": "d", "typo": "e"]
+            $0.orders.discarded = [.backup, .laterBackup]
+        }
+        #expect(facts.idleOrders.count == 2)
+        #expect(facts.idleOrders.first?.contains("typo") == true && facts.idleOrders.last?.contains("b2") == true)
+    }
+
     @Test func `a disk of another federation is salvaged`() {
         let facts = DisasterFacts.with { $0.lose("c", as: .foreign) }
         #expect(facts.plan.needs == [.salvage(node: "c")])

@@ -48,7 +48,7 @@ struct RecoverCommand: AsyncParsableCommand {
 
     @Option(
         help: ArgumentHelp(
-            "With --merge: writes the source's newest value of this secret as its next version.", valueName: "path"))
+            "With --merge: writes the source's newest value of this secret as its next version.", valueName: "name"))
     var takeSecret: [String] = []
 
     @Option(help: ArgumentHelp("Replaces a node that is lost for good. Can be repeated.", valueName: "old=new"))
@@ -70,6 +70,10 @@ struct RecoverCommand: AsyncParsableCommand {
             throw ValidationError("--from, --merge and --discard require a placement")
         }
         guard takeSecret.isEmpty || !merge.isEmpty else { throw ValidationError("--take-secret requires --merge") }
+        for secret in takeSecret where (try? SecretName(parsing: secret))?.placement.description != name?.text {
+            throw ValidationError(
+                "--take-secret: write the whole name of a secret of \(name?.text ?? ""), as the merge lists it")
+        }
         guard !federation.only else {
             throw ValidationError("--only is not supported here, because a plan needs the answers of all nodes")
         }

@@ -21,6 +21,8 @@ package final class RecoveryRun {
     private static let pause = Duration.milliseconds(300)
     /// How long a step may take to show, before it is taken again.
     private static let settlingTime = Duration.seconds(2)
+    /// A wait is named after this time, so that a person can tell it from a hang.
+    private static let quietTime = Duration.seconds(5)
     /// Replicas are copied meanwhile.
     private static let patienceWithMoves = Duration.seconds(600)
 
@@ -34,6 +36,9 @@ package final class RecoveryRun {
     private var forgottenMoves: [String: String] = [:]
     private var attempts: [PlanStep: Attempt] = [:]
     private var waitingSince: [PlanWait: ContinuousClock.Instant] = [:]
+    private var namedWaits: Set<PlanWait> = []
+    /// As of the first round, because an order that has been carried out names nothing either.
+    private var idleOrders: [String]?
     private var heardNodes: Set<String> = []
     private var rehearsed: [PlanStep: StepResult] = [:]
     private var confirmed: Set<PlanStep> = []
@@ -80,6 +85,10 @@ package final class RecoveryRun {
         let plan = DisasterPlan(picture.facts)
         for wait in plan.waits where waitingSince[wait] == nil { waitingSince[wait] = .now }
         waitingSince = waitingSince.filter { plan.waits.contains($0.key) || plan.needs.contains(.stalled($0.key)) }
+        for (wait, since) in waitingSince where .now - since > Self.quietTime && namedWaits.insert(wait).inserted {
+            Console.complain("waiting: \(wait.text)")
+        }
+        if idleOrders == nil, picture.facts.directory.hasMajority { idleOrders = picture.facts.idleOrders }
         attempts = attempts.filter { step, _ in plan.entries.contains { $0.step == step } }
         let steps = RecoverySteps(client, inputs, collector, picture)
 
@@ -169,7 +178,7 @@ package final class RecoveryRun {
 
     private func report(on plan: DisasterPlan, _ picture: RecoveryCollector.Picture) throws -> RecoveryReport {
         var lost: [RecoveryReport.Loss] = []
-        var caveats: [String] = []
+        var caveats = idleOrders ?? []
         for placement in picture.facts.placements.map(\.name) where placement == orders.placement ?? placement {
             let evidence = try collector.evidence(of: placement)
             // Beside rows that a source is going to replace, every write would look lost.

@@ -37,10 +37,11 @@ struct LostWriteTests {
         #expect(kept.view.ledger.warnings == [first.warning])
         try kept.redo(second)
         #expect(try kept.apply(.backup(.history(.acknowledge(raised: 1)))).isRejection)
-        #expect(kept.view.ledger.openWarnings == 2)
+        #expect(kept.view.ledger.openWarnings == 2 && kept.view.ledger.hasLateWarnings)
         try kept.accept(.backup(.history(.acknowledge(raised: 2))))
         try kept.redo(first, second)
         #expect(kept.view.ledger.openWarnings == 0 && kept.view.ledger.warnings.isEmpty)
+        #expect(!kept.view.ledger.hasLateWarnings)
     }
 
     @Test(arguments: [true, false])
@@ -49,6 +50,7 @@ struct LostWriteTests {
         try kept.recover(then: .init(redoes: true))
         let attempt = try #require(kept.view.placement?.restoration).attempt
         try kept.redo(write)
+        #expect(!kept.view.ledger.hasLateWarnings)
         try kept.accept(.backup(.history(.awaitSources(attempt: attempt))))
         try kept.accept(.backup(.history(.conclude(attempt: attempt))))
         #expect(kept.view.rules.stage == (narrows ? .held : nil))
