@@ -131,8 +131,19 @@ def rejoin_in_turn(four):
 
 
 def rejoin_after_meeting(four):
-    """The new disk of eu-north takes the empty disk of eu-west for that of the first incarnation."""
+    """The new disk of eu-north takes the empty disk of eu-west for that of the first incarnation.
+
+    A node forgets whom it has met when it takes its next incarnation, so the meeting has to come after that, and before
+    it has a directory. A missing passphrase stops it between the two.
+    """
+    passphrase = four.directory / "nodes" / NORTH / "seal.passphrase"
     four.kill(CENTRAL, SPARE)
+    launch_until(four, NORTH, "node started")
+    hidden = passphrase.rename(four.folder / "passphrase")
+    launch(four, CENTRAL, SPARE)
+    wait_for(f"{NORTH} has its next incarnation", (data_of(four, NORTH) / "seat").exists)
+    four.kill(NORTH, CENTRAL, SPARE)
+    hidden.rename(passphrase)
     launch(four, WEST)
     launch_until(four, NORTH, f"Peer connected peer.id={WEST}")
     launch(four, CENTRAL, SPARE)
