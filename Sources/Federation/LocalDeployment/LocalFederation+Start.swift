@@ -101,7 +101,8 @@ extension LocalFederation {
         throw LocatedError(
             files.passphrasePath,
             "is missing, and node \(files.name) has sealed data: put the file back.\(otherSeals) If it is lost, set "
-                + "\(files.dataPath) aside, start the node with an empty disk, and run 'claviger doctor'")
+                + "\(files.dataPath) aside, start the node with an empty disk, and run 'claviger doctor'. The old disk "
+                + "may have the only copy of a key, which '--salvage' reads if one of its seals turns up")
     }
 
     /// Throws when a process that we started has ended: the next one would fare no better.

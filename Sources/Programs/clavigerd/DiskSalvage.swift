@@ -3,10 +3,13 @@ import Files
 import FoundationEssentials
 import Glibc
 import KeyCrypto
+import KeyModel
+import KeyReplication
 import Logging
 import Raft
 import RemnantOperations
 import Sealing
+import ServiceCore
 import Storage
 import Telemetry
 import Topology
@@ -46,9 +49,14 @@ struct DiskSalvage {
         var problems: [String] = []
         do {
             try makeCopy()
-            let keyring = try await openSeals()
+            let store = try openStore()
+            defer { store.close() }
+            guard store.identity.map({ $0.cluster == settings.topology.clusterID }) ?? true else {
+                throw NodeFailure("this disk belongs to another federation, which has another name or trust domain")
+            }
+            let keyring = try await openSeals(of: owner(of: store))
             defer { keyring.close() }
-            parts = try salvage(into: keeper, under: keyring, noting: &problems)
+            parts = try salvage(store, into: keeper, under: keyring, noting: &problems)
         } catch {
             try removeCopy()
             throw error
@@ -137,39 +145,52 @@ struct DiskSalvage {
 
     // MARK: Opening
 
-    /// Opens the disk's own root key with the seals of this node's command line.
-    private func openSeals() async throws -> Keyring {
-        let own = settings.seals
-        var seals = SealSettings(
-            data: copy, passphrasePath: own.passphrasePath, sealsPath: own.sealsPath, isProduction: own.isProduction)
-        seals.owner = own.owner
-        let keyring = try Keyring(seals)
-        try keyring.beginOpening()
-        let end = ContinuousClock.now + Self.sealTimeout
-        while !keyring.isOpen, keyring.isProving, .now < end { try await Task.sleep(for: .milliseconds(10)) }
-        if keyring.isOpen, (try? NodeKeys(directory: seals.directory, seal: keyring)) != nil { return keyring }
-        let problems = keyring.status.compactMap { seal in seal.proof.problem.map { "seal \(seal.name): \($0)" } }
-        keyring.close()
-        let causes = problems.isEmpty ? "" : " (\(problems.joined(separator: "; ")))"
-        throw NodeFailure(
-            "no seal of this node opens its secrets\(causes): "
-                + "give this node the passphrase, the HSM or the key service that sealed that disk")
-    }
-
-    private func salvage(into keeper: RemnantKeeper, under keyring: Keyring, noting problems: inout [String]) throws
-        -> [SalvagedPart]
-    {
+    private func openStore() throws -> RocksDBStore {
         var options = RocksDBStoreOptions()
         // A store that has lost its last writes still has the earlier ones. Damage must show now, as an error.
         options.inspects = true
         options.rowBytesAtOpen = .max
         if let tables = settings.descriptors.tables { options.settings = "max_open_files=\(tables)" }
-        let store = try RocksDBStore(path: "\(copy)/store", options: options)
-        defer { store.close() }
-        let cluster = settings.topology.clusterID
-        guard store.identity?.cluster ?? cluster == cluster else {
-            throw NodeFailure("this disk belongs to another federation, which has another name or trust domain")
+        return try RocksDBStore(path: "\(copy)/store", options: options)
+    }
+
+    /// The name of the disk's node. The topology file lacks a node that was replaced, so the disk is asked first.
+    private func owner(of store: RocksDBStore) -> String? {
+        guard let number = store.identity?.node else { return nil }
+        let directory = DirectoryReplica()
+        if let stored = try? store.groups().first(where: { $0.group == GroupID.directory }),
+            let rows = try? store.table(of: stored.group)
+        {
+            directory.didLoad(rows, at: stored.applied)
         }
+        return directory.view.state.node(number)?.name ?? settings.topology.nodes.first { $0.number == number }?.name
+    }
+
+    /// Opens the disk's own root key with the seals that this node's command line defines.
+    private func openSeals(of owner: String?) async throws -> Keyring {
+        let own = settings.seals
+        var seals = SealSettings(
+            data: copy, passphrasePath: own.passphrasePath, sealsPath: own.sealsPath, isProduction: own.isProduction)
+        seals.owner = own.owner
+        // A key service has bound the root key to that name.
+        if let owner { seals.owner.node = owner }
+        let keyring = try Keyring(seals)
+        try keyring.beginSalvage()
+        let end = ContinuousClock.now + Self.sealTimeout
+        while !keyring.isOpen, keyring.isProving, .now < end { try await Task.sleep(for: .milliseconds(10)) }
+        defer { if !keyring.isOpen { keyring.close() } }
+        guard !keyring.isOpen else { return keyring }
+        throw NodeFailure(
+            "no seal of this node opens its secrets (\(keyring.salvageObstacles)). Define a seal of "
+                + "\(owner.map { "node \($0)" } ?? "that disk") under any name in "
+                + "\(own.sealsPath ?? "a file for --seals"), such as 'seals: {old: {passphraseFile: /PATH}}', and "
+                + "start this node again. The seal need not be added")
+    }
+
+    private func salvage(
+        _ store: RocksDBStore, into keeper: RemnantKeeper, under keyring: Keyring, noting problems: inout [String]
+    ) throws -> [SalvagedPart] {
+        let cluster = settings.topology.clusterID
         problems += try salvageDirectory(in: store)
         let epochs = try store.identity.map { identity in
             let epochs = try EpochStore(

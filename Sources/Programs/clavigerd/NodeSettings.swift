@@ -5,6 +5,7 @@ import ProgramSupport
 import Sealing
 import Topology
 import Transport
+import Verification
 
 /// A node's settings: what the command line, the topology and the identity say, checked together.
 struct NodeSettings: Sendable {
@@ -74,7 +75,7 @@ struct NodeSettings: Sendable {
     /// What an operator does about a disk whose content can no longer be trusted.
     var recovery: String {
         "if `claviger doctor` finds a majority in all its groups, stop the node, remove \(storePath), start it, "
-            + "and run `claviger node rejoin \(node.name)`"
+            + "and run `claviger node rejoin \(node.name)`. \(DiskAdvice.salvageFirst)"
     }
 
     var storePath: String { "\(data)/store" }

@@ -58,6 +58,11 @@ def test_doctor_and_the_residency_report_know_the_seals_of_all_holders(federatio
     report = federation.claviger("report", "residency", "eu", "--format", "text").text
     assert re.search(rf"{names[0]} +kms +googleKMS +- +- +-", report), report
 
+    # The service has bound each root key to its node's name, which a node that salvages the disk has to give.
+    federation.kill(*names)
+    federation.claviger("local", "start", names[1], "--salvage", str(folder / "data"))
+    assert "remnant salvaged" in (federation.directory / "nodes" / names[1] / "log").read_text(encoding="utf-8")
+
 
 @kinds("google")
 def test_release_0_2_refuses_the_keyring_until_the_seal_is_removed(node: Node, service) -> None:

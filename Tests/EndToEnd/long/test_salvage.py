@@ -1,7 +1,6 @@
 """A disk turns up after its node has got another one."""
 
 import hashlib
-import shutil
 from pathlib import Path
 
 import pytest
@@ -61,6 +60,13 @@ def site(federation):
     return site
 
 
+def define_seal(federation, node, of):
+    """Takes the step that a refused salvage names."""
+    nodes = federation.directory / "nodes"
+    text = f"seals: {{old: {{passphraseFile: {nodes / of / 'seal.passphrase'}}}}}\n"
+    (nodes / node / "seals.yaml").write_text(text, encoding="utf-8")
+
+
 def test_a_replica_is_salvaged_once_and_its_disk_stays_as_it_is(site):
     federation = site.federation
     disk = data_of(federation, WEST).rename(site.folder / "old")
@@ -68,16 +74,21 @@ def test_a_replica_is_salvaged_once_and_its_disk_stays_as_it_is(site):
     launch(federation, WEST, CENTRAL)
     await_voters(federation, "eu")
 
+    federation.kill(CENTRAL)
+    refusal = salvage(federation, CENTRAL, disk)[1]
+    assert f"Define a seal of node {WEST} under any name in a file for --seals" in refusal
+    define_seal(federation, CENTRAL, of=WEST)
+
     for _ in range(2):
-        federation.kill(WEST)
-        assert salvage(federation, WEST, disk)[0] == 0
-        assert len(remnants(federation)) == 1
+        federation.kill(CENTRAL)
+        assert salvage(federation, CENTRAL, disk)[0] == 0
+        assert len(remnants(federation, CENTRAL)) == 1
     site.claviger("recover --yes")
 
     site.expect_opens("late")
     assert contents(disk) == before
-    assert not (data_of(federation, WEST) / "salvage").exists()
-    wait_for("the remnant is erased", lambda: not remnants(federation))
+    assert not (data_of(federation, CENTRAL) / "salvage").exists()
+    wait_for("the remnant is erased", lambda: not remnants(federation, CENTRAL))
 
 
 def test_a_remnant_is_salvaged_under_its_name(site):
@@ -124,9 +135,7 @@ def test_a_disk_that_cannot_be_salvaged_stops_the_start(six, start_federation, t
     six.kill(WEST)
     assert "no seal of this node opens" in salvage(six, outsider, data_of(six, WEST))[1]
 
-    nodes = six.directory / "nodes"
-    shutil.rmtree(data_of(six, outsider))
-    shutil.copy(nodes / WEST / "seal.passphrase", nodes / outsider / "seal.passphrase")
+    define_seal(six, outsider, of=WEST)
     assert "region us may not hold it" in salvage(six, outsider, data_of(six, WEST))[1]
     assert not remnants(six, outsider)
     assert not (data_of(six, outsider) / "salvage").exists()
@@ -136,6 +145,5 @@ def test_a_disk_that_cannot_be_salvaged_stops_the_start(six, start_federation, t
     (tmp_path / "other.yaml").write_text(text.replace("name: three", "name: other"), encoding="utf-8")
     other = start_federation(tmp_path / "other.yaml")
     lose(other, WEST)
-    shutil.copy(nodes / WEST / "seal.passphrase", other.directory / "nodes" / WEST / "seal.passphrase")
     assert salvage(other, WEST, data_of(six, WEST))[0] != 0
     assert "belongs to another federation" in log_of(other, WEST)

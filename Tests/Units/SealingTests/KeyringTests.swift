@@ -51,6 +51,27 @@ struct KeyringTests {
         }
     }
 
+    @Test(arguments: ["direct", "keyring", "half changed"])
+    func `a salvage opens a disk with its passphrase under any name`(state: String) throws {
+        let node = try SealedNode()
+        let lost = try node.start(between: { if state == "half changed" { throw TestFailure("power fails") } })
+        try lost.put(epoch: 1)
+        if state != "direct" {
+            try node.configure(["spare": node.passphrase("spare")])
+            #expect(refusal { try lost.keyring.add("spare") } == (state == "keyring" ? nil : .incomplete))
+        }
+        try node.write("the words of another node", to: "passphrase")
+        try node.configure(["other": node.passphrase("other")])
+        let closed = try node.keyring(salvaging: true)
+        #expect(!closed.isOpen && closed.salvageObstacles.contains("this node's seal other: the passphrase in"))
+
+        try node.write("first words", to: "old")
+        try node.configure(["other": node.passphrase("other"), "old": "{passphraseFile: \(node.path)/old}"])
+        let opened = try node.keyring(salvaging: true)
+        let epochs = try EpochStore(directory: node.secrets, cluster: [1], replica: 1, seal: opened)
+        #expect(epochs.list().map(\.id.epoch) == [1])
+    }
+
     @Test func `a passphrase is changed in its file`() throws {
         let node = try SealedNode()
         let running = try node.start()

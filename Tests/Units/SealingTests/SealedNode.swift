@@ -67,7 +67,7 @@ final class SealedNode {
     }
 
     /// The keyring when all its seals have answered.
-    func keyring() throws -> Keyring {
+    func keyring(salvaging: Bool = false) throws -> Keyring {
         var settings = SealSettings(
             data: "\(path)/data", passphrasePath: hasPassphrase ? "\(path)/passphrase" : nil,
             sealsPath: "\(path)/seals.yaml", isProduction: false)
@@ -75,7 +75,7 @@ final class SealedNode {
         settings.proofLife = proofLife
         let keyring = try Keyring(settings)
         keyrings.append(keyring)
-        try keyring.beginOpening()
+        if salvaging { try keyring.beginSalvage() } else { try keyring.beginOpening() }
         while keyring.isProving { usleep(5000) }
         return keyring
     }

@@ -6,7 +6,7 @@ import Verification
         var federation = SampleFederation()
         federation.changeReplicas(of: 2) { $0.stopped = "this replica is quarantined: its log is shorter" }
         let advice = federation.findings().compactMap(\.advice)
-        let rejoins = advice.contains { $0.hasSuffix("'claviger node rejoin n2'") }
+        let rejoins = advice.contains { $0.hasSuffix("'claviger node rejoin n2'. \(DiskAdvice.salvageFirst)") }
         #expect(rejoins)
     }
 
@@ -14,7 +14,9 @@ import Verification
         var federation = SampleFederation()
         federation.changeReplicas(of: 2) { $0.stopped = "the leader lacks entries: acknowledged writes are gone there" }
         let advice = federation.findings().compactMap(\.advice)
-        let rejoins = advice.contains { $0.hasSuffix("with an empty one, and run 'claviger node rejoin n2'") }
+        let rejoins = advice.contains {
+            $0.hasSuffix("with an empty one, and run 'claviger node rejoin n2'. \(DiskAdvice.salvageFirst)")
+        }
         #expect(rejoins)
     }
 

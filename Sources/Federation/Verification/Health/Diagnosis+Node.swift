@@ -88,13 +88,15 @@ extension Diagnosis {
         if reason.hasPrefix("this replica is quarantined") {
             return
                 "the store may have been rolled back, and may have wiped epoch keys again. If all groups have a "
-                + "majority, stop the node, remove 'store' from its data directory, start it, and run '\(rejoin)'"
+                + "majority, stop the node, remove 'store' from its data directory, start it, and run '\(rejoin)'. "
+                + DiskAdvice.salvageFirst
         }
         guard reason.hasSuffix("acknowledged writes are gone there") else { return readLog }
         guard replica.placement.isEmpty else {
             return
                 "the replica has writes that its leader lacks, so keep its disk. If a recovery gave them up and all "
-                + "groups have a majority, set the disk aside, start the node with an empty one, and run '\(rejoin)'"
+                + "groups have a majority, set the disk aside, start the node with an empty one, and run '\(rejoin)'. "
+                + DiskAdvice.salvageFirst
         }
         return
             "the node learns of no more revocations. If the directory was recovered without it, keep its disk: stop "

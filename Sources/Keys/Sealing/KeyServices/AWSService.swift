@@ -22,7 +22,7 @@ struct AWSService: KeyService {
         self.key = key
         endpoint = aws.endpoint
         self.owner = owner
-        issuer = AWSIssuer(key: key, aws: aws, node: owner.node)
+        issuer = AWSIssuer(key: key, aws: aws, node: owner.caller)
     }
 
     func encrypt(_ plaintext: [UInt8]) throws(SealError) -> KeyServiceCiphertext {

@@ -52,11 +52,14 @@ struct KeyServiceWrap {
     func isUnder(_ key: KeyServiceKey) -> Bool { keyDigest == (try? key.digest()) }
 }
 
-/// The node that a wrap belongs to. Nodes may share a key, and still none opens the keyring of another.
+/// The node that a wrap belongs to. Nodes may share a key, and still none starts on the keyring of another.
 package struct SealOwner: Sendable {
     /// The federation's id in hexadecimal digits.
     let cluster: String
-    let node: String
+    /// The node whose disk has the wrap.
+    package var node: String
+    /// The node that calls the service. It is another one while it salvages that disk.
+    let caller: String
     /// Those of the node's region.
     let jurisdictions: [String]
     /// The directory of the node's certificate.
@@ -65,6 +68,7 @@ package struct SealOwner: Sendable {
     package init(cluster: String, node: String, jurisdictions: [String], identity: String) {
         self.cluster = cluster
         self.node = node
+        caller = node
         self.jurisdictions = jurisdictions
         self.identity = identity
     }

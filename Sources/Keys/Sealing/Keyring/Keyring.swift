@@ -175,7 +175,7 @@ package final class Keyring: Seal, Redacted {
         guard let file = state.withLock({ $0.file }),
             file.slots.contains(where: { $0.name == name && $0.kind == .escrow })
         else { throw SealError(.refused, "\(name) is not an escrow") }
-        try accept(root, of: file, by: name)
+        try accept(root, of: file, by: name, formerPassphrase: ownPassphrase)
         note(.init(provedAt: .now), of: name)
     }
 
@@ -186,7 +186,7 @@ package final class Keyring: Seal, Redacted {
             if let file {
                 guard let slot = file.slot(name) else { return }
                 if let root = try seals.get().unwrap(slot, of: file) {
-                    try accept(root, of: file, by: name)
+                    try accept(root, of: file, by: name, formerPassphrase: ownPassphrase)
                     proof.provedAt = .now
                 }
             } else if let direct {
@@ -235,7 +235,12 @@ package final class Keyring: Seal, Redacted {
         return SealError(.rejected, text)
     }
 
-    private func accept(_ root: SharedSecret, of file: KeyringFile, by name: String) throws(SealError) {
+    private func ownPassphrase() -> PassphraseProvider? { state.withLock { $0.seals }.passphrase }
+
+    /// `formerPassphrase` is asked for if some files may still be directly under a passphrase.
+    func accept(
+        _ root: SharedSecret, of file: KeyringFile, by name: String, formerPassphrase: () -> PassphraseProvider?
+    ) throws(SealError) {
         let predecessor: KeyringFile.Predecessor?
         do {
             predecessor = try file.open(with: root)
@@ -249,7 +254,7 @@ package final class Keyring: Seal, Redacted {
             let hasKey = TextFile.exists(settings.developmentKeyPath)
             let hadPassphrase = file.slots.contains { $0.name == SealDefinition.passphraseName }
             if hadPassphrase {
-                direct = try? state.withLock { $0.seals }.passphrase?.seal()
+                direct = try? formerPassphrase()?.seal()
             } else if hasKey {
                 direct = try? DevFileSeal(path: settings.developmentKeyPath, isProduction: false)
             }

@@ -90,7 +90,7 @@ struct SealSet: Sendable {
         return try seal.provider.unwrap(Self.wrappedRoot(slot, of: file))
     }
 
-    private static func wrappedRoot(_ slot: KeyringFile.Slot, of file: KeyringFile) -> WrappedRoot {
+    static func wrappedRoot(_ slot: KeyringFile.Slot, of file: KeyringFile) -> WrappedRoot {
         WrappedRoot(bytes: slot.wrapped, isStored: true) { root in
             do throws(CryptoError) {
                 _ = try file.open(with: root)

@@ -41,7 +41,11 @@ final class PassphraseProvider: SealProvider {
             return SharedSecret(try seal.unseal(wrapped, label: Self.label))
         } catch {
             guard error == .sealRejected else { throw SealError(.unavailable, "\(error)") }
-            throw SealError(.rejected, "the passphrase in \(file.path) is not the one that sealed the node")
+            throw rejection
         }
+    }
+
+    var rejection: SealError {
+        SealError(.rejected, "the passphrase in \(file.path) is not the one that sealed the node")
     }
 }

@@ -78,7 +78,8 @@ struct NodeCommand: ParsableCommand {
             guard let fence = await fence(client) else { return }
             guard NodeFacts.Standing.fenced(fence).mayReturnWithStores else {
                 throw CommandFailure(
-                    "this disk cannot rejoin the federation (\(fence)): start the node with another disk")
+                    "this disk cannot rejoin the federation (\(fence)): start the node with another disk. "
+                        + DiskAdvice.salvageFirst)
             }
         }
 

@@ -215,7 +215,7 @@ struct PlacementRecoverCommand: AsyncParsableCommand {
             "node \(kept.node) keeps a later history than the one in service at \(earlier), and each may have keys "
                 + "that the other lacks. From feature level 6 on, `claviger recover` keeps the keys of both. To "
                 + "continue the later one, back up the placement, stop \(earlier), and retry this command. To give it "
-                + "up, rejoin \(kept.node) with an empty disk")
+                + "up, rejoin \(kept.node) with an empty disk. \(DiskAdvice.salvageFirst)")
     }
 
     /// Throws if a fenced node has more of the group than any other.

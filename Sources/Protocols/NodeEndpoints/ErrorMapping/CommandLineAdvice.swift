@@ -1,6 +1,7 @@
 import Bytes
 import FederationOperations
 package import KeyModel
+import Verification
 
 extension KMSError {
     /// The message for callers of the native protocol. Every status, batch item and reply field that carries the text
@@ -26,7 +27,10 @@ package enum CommandLineAdvice {
 
     /// What an operator does about a fenced node.
     package static func forFencedNode(_ node: String, canReturn: Bool) -> String {
-        guard canReturn else { return "this disk cannot rejoin the federation: stop the node, and set the disk aside" }
+        guard canReturn else {
+            return "this disk cannot rejoin the federation: stop the node, and set the disk aside. "
+                + DiskAdvice.salvageFirst
+        }
         return "keep its disk; `claviger recover` takes it back with the keys that only it has, and so does `claviger "
             + "node rejoin \(node) --keep-stores` as a first step"
     }
@@ -85,8 +89,9 @@ package enum CommandLineAdvice {
                 + "`claviger node rejoin \(node) --keep-stores`, and start it"
         case .laterHistoryExists(let node):
             return ", and take this node back with `claviger node rejoin \(node) --keep-stores`"
-        case .epochKeyLost: return "; or recover with --hold, and see which keys open" + rejoinWithStores
-        case .nonVoterLacksEpochKey: return rejoinWithStores
+        case .epochKeyLost:
+            return "; or recover with --hold, and see which keys open\(rejoinWithStores). \(DiskAdvice.salvageFirst)"
+        case .nonVoterLacksEpochKey: return "\(rejoinWithStores). \(DiskAdvice.salvageFirst)"
         default: return ""
         }
     }
