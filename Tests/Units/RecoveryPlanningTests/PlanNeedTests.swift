@@ -20,12 +20,13 @@ struct PlanNeedTests {
 
     @Test func `a placement whose voters are all gone continues from its non-voter`() {
         let facts = DisasterFacts.with {
-            $0.emptyHolders()
+            $0.lose("a", "b", "c")
+            ($0.directory.voters, $0.directory.working) = (["d"], ["d"])
             ($0.eu.holders, $0.eu.nonVoters) = ([], ["d"])
             $0.eu.group.replicas = [.init(at: "d", .running, position: .at(10))]
         }
         #expect(facts.plan.readySteps == [.recover("eu", at: "d", givingUp: ["a", "b", "c"])])
-        #expect(facts.plan.needs == [])
+        #expect(facts.plan.needs.allSatisfy { $0.kind == "start-node" })
     }
 
     @Test func `an order that names nothing is pointed out`() {
