@@ -78,6 +78,7 @@ def test_a_replica_is_salvaged_once_and_its_disk_stays_as_it_is(site):
     refusal = salvage(federation, CENTRAL, disk)[1]
     assert f"Define a seal of node {WEST} under any name in a file for --seals" in refusal
     define_seal(federation, CENTRAL, of=WEST)
+    launch(federation, CENTRAL)
 
     for _ in range(2):
         federation.kill(CENTRAL)
