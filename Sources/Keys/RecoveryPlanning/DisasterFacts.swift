@@ -139,6 +139,10 @@ package struct DisasterFacts: Hashable, Sendable {
         package var writes: [String: [LostWrite]] = [:]
         /// The placements that have not told which of those they lack.
         package var unanswered: [String] = []
+        /// The first mark of its trail, if it has one and was compared.
+        package var root: MarkID?
+        /// Whether it is of a federation that this one is not known to replace.
+        package var isOfStranger = false
 
         package init(at node: String, file: String, _ state: State) {
             self.node = node
@@ -153,6 +157,8 @@ package struct DisasterFacts: Hashable, Sendable {
     package var directory = Group()
     package var directoryRemnants: [DirectoryRemnant] = []
     package var placements: [Placement] = []
+    /// The audit exports of federations that this one is not known to replace.
+    package var exportsOfStrangers: [String] = []
     package var orders = DisasterOrders()
     /// What the steps that were tried have turned out to wait for.
     package var obstacles: [PlanStep: PlanNeed] = [:]
@@ -166,8 +172,10 @@ package struct DisasterFacts: Hashable, Sendable {
     /// The lost writes of the directory that only remnants have, and of which the placement has yet to warn.
     package func directoryWrites(lackedBy placement: String) -> [LostWrite] {
         var seen: Set<TrailPlace?> = []
-        return directoryRemnants.flatMap { $0.writes[placement] ?? [] }.filter { seen.insert($0.place).inserted }
+        return ownDirectoryRemnants.flatMap { $0.writes[placement] ?? [] }.filter { seen.insert($0.place).inserted }
     }
+
+    var ownDirectoryRemnants: [DirectoryRemnant] { directoryRemnants.filter { !$0.isOfStranger } }
 
     func node(_ name: String) -> Node? { nodes.first { $0.name == name } }
     func nodes(_ state: Node.State) -> [String] { nodes.filter { $0.state == state }.map(\.name) }

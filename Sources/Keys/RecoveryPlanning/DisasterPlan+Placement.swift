@@ -17,6 +17,7 @@ extension DisasterPlan {
         guard placement.group.hasMajority else { return planGroup(of: placement, facts, isReady: isReady) }
         guard let rows = placement.rows else { return }
         guard keepsRows(of: placement, rows, facts, isReady: isReady) else { return }
+        guard facts.exportsOfStrangers.isEmpty else { return add(.exportsOfStrangers(facts.exportsOfStrangers)) }
         let keepsWarnings = rows.featureLevel >= FeatureLevel.markedHistories
         if rows.stage == .redoing {
             add(.redo(name), isReady: isReady, facts)

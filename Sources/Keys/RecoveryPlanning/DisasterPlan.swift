@@ -83,10 +83,12 @@ package struct DisasterPlan: Hashable, Sendable {
             switch remnant.state {
             case .notCompared: add(.directoryComparison(at: remnant.node, with: nil), facts)
             case .unreadable: add(.brokenDirectoryRemnant(file: remnant.file, node: remnant.node))
+            case .compared where remnant.isOfStranger && !(remnant.revoked.isEmpty && remnant.writes.isEmpty):
+                add(.diskOfStranger(file: remnant.file, node: remnant.node))
             case .compared: break
             }
         }
-        for subject in Set(facts.directoryRemnants.flatMap(\.revoked)).sorted() {
+        for subject in Set(facts.ownDirectoryRemnants.flatMap(\.revoked)).sorted() {
             add(.revoke(subject: subject), isReady: isReady, facts)
         }
     }
@@ -129,8 +131,13 @@ package struct DisasterPlan: Hashable, Sendable {
     /// They come last, because a placement does not wait for a node that may never return.
     private mutating func planSilentNodes(_ facts: DisasterFacts, isReady: Bool) {
         let replacements = facts.orders.replacements.filter { facts.node($0.key) != nil }
-        if !replacements.isEmpty { add(.replaceNodes(replacements), isReady: isReady, facts) }
-        for node in facts.nodes(.silent) where replacements[node] == nil {
+        let unknown = replacements.values.filter { facts.node($0) == nil }.sorted()
+        for node in unknown { add(.addNode(node)) }
+        let others = facts.nodes(.silent).filter { replacements[$0] == nil }
+        // A recovered directory takes its voters back in one step, and no other change passes that one.
+        let isPossible = unknown.isEmpty && (facts.directory.voters.count > 1 || others.allSatisfy(facts.isNonVoter))
+        if !replacements.isEmpty { add(.replaceNodes(replacements), isReady: isReady && isPossible, facts) }
+        for node in others {
             let blocked = facts.placements.filter { facts.absentFounders(of: $0).contains(node) }
             if blocked.isEmpty, let left = facts.placements.first(where: { facts.lastCopies(of: $0).contains(node) }) {
                 add(.startFormerHolder(node, of: left.name))
@@ -163,11 +170,15 @@ extension DisasterFacts {
         group.voters.filter { voter in node(voter) != nil && !survivors(of: group).contains { $0.node == voter } }
     }
 
+    /// Whether the node holds placements only without a vote.
+    func isNonVoter(_ node: String) -> Bool {
+        placements.contains { $0.nonVoters.contains(node) } && !placements.contains { $0.holders.contains(node) }
+    }
+
     /// Whether the node can be removed without a successor. A removal needs a majority in each group.
     func isSpareNonVoter(_ node: String) -> Bool {
         let groups = [directory] + placements.map(\.group)
-        return placements.contains { $0.nonVoters.contains(node) } && !placements.contains { $0.holders.contains(node) }
-            && groups.allSatisfy { $0.hasMajority && !$0.voters.contains(node) }
+        return isNonVoter(node) && groups.allSatisfy { $0.hasMajority && !$0.voters.contains(node) }
     }
 
     /// The former holders that may still have a placement of which no node that answers has a replica.

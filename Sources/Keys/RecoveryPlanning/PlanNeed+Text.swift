@@ -37,7 +37,8 @@ extension PlanNeed {
                 + "because the date decides between two recoveries of the directory"
         case .network(let name):
             return "\(name ?? "the directory") has two leaders: repair the network between the nodes, so that the side "
-                + "that has lost learns of its fence"
+                + "that has lost learns of its fence. If the nodes' logs show that it has revoked a certificate of the "
+                + "other side, start its nodes with empty disks and '--salvage OLD'"
         case .topology(let name):
             return
                 "a node has keys of \(name), which the federation lacks: add the placement to the topology file, and "
@@ -84,9 +85,21 @@ extension PlanNeed {
         case .copyOrOriginal(let name):
             return "the backup of \(name) is of another federation: add --original-is-lost, which fences that "
                 + "federation's disks, or for a rehearsal --as-copy"
+        case .addNode(let node):
+            return
+                "the federation has no node \(node): check the name after --replace, or add the node to the topology "
+                + "file, start it, and run 'claviger topology apply FILE'"
+        case .exportsOfStrangers(let paths):
+            return "there are records of another federation in \(paths.listed): omit such files. \(Self.asSuccessor)"
+        case .diskOfStranger(let file, let node):
+            return "\(node) has salvaged a disk of another federation: to ignore what that one had revoked, delete "
+                + "\(file) in the node's data directory. \(Self.asSuccessor)"
         case .refusal(let step, let detail): return "cannot \(step.text): \(detail)"
         }
     }
+
+    private static let asSuccessor =
+        "If this federation replaces that one, add --original-is-lost, or for a rehearsal --as-copy"
 
     private static let withItsDisk =
         "with its disk if that still exists, because it may have the only copy of a key, or else with an empty one"

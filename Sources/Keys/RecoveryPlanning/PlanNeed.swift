@@ -37,6 +37,11 @@ package enum PlanNeed: Hashable, Sendable {
     case laterHistory(String, node: String)
     case open(String, warnings: UInt64)
     case stalled(PlanWait)
+    /// The node is named as a successor, and the directory lacks it.
+    case addNode(String)
+    /// This and the next count only if this federation replaces the one that they are of.
+    case exportsOfStrangers([String])
+    case diskOfStranger(file: String, node: String)
 
     /// This and what follows show when a step is tried. `faults` tell why files of shares do not count.
     case shares(String, backup: String, node: String, required: Int, faults: [String] = [])
@@ -69,7 +74,8 @@ package enum PlanNeed: Hashable, Sendable {
         case .stalled: "stalled"
         case .shares: "shares"
         case .approvals: "approvals"
-        case .copyOrOriginal: "copy-or-original"
+        case .addNode: "add-node"
+        case .copyOrOriginal, .exportsOfStrangers, .diskOfStranger: "copy-or-original"
         case .refusal: "refusal"
         }
     }
@@ -77,7 +83,7 @@ package enum PlanNeed: Hashable, Sendable {
     package var placement: String? {
         switch self {
         case .startNode, .startNonVoter, .stopFormerDisks, .salvage, .upgradeNode, .setUp, .setClock,
-            .brokenDirectoryRemnant:
+            .brokenDirectoryRemnant, .addNode, .exportsOfStrangers, .diskOfStranger:
             nil
         case .network(let name): name
         case .refusal(let step, _): step.placement
@@ -97,7 +103,7 @@ package enum PlanNeed: Hashable, Sendable {
         case .startNode(let node, _), .salvage(let node), .upgradeNode(let node), .setClock(let node),
             .brokenRemnant(_, let node), .laterHistory(_, let node), .shares(_, _, let node, _, _),
             .startNonVoter(let node), .startFormerHolder(let node, _), .stopFormerDisks(_, let node),
-            .brokenDirectoryRemnant(_, let node):
+            .brokenDirectoryRemnant(_, let node), .addNode(let node), .diskOfStranger(_, let node):
             node
         case .refusal(let step, _): step.node
         default: nil

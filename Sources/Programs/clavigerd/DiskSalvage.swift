@@ -37,14 +37,15 @@ struct DiskSalvage {
         try DiskSalvage("", node.settings).removeCopy()
         for source in node.settings.salvage {
             do {
-                try await DiskSalvage(source, node.settings).run(into: node.controllers.remnants, logger: node.logger)
+                try await DiskSalvage(source, node.settings).run(for: node)
             } catch {
                 throw NodeFailure("--salvage \(source): \(error)")
             }
         }
     }
 
-    private func run(into keeper: RemnantKeeper, logger: Logger) async throws {
+    private func run(for node: Node) async throws {
+        let (keeper, logger) = (node.controllers.remnants, node.logger)
         let parts: [SalvagedPart]
         var problems: [String] = []
         do {
@@ -54,7 +55,9 @@ struct DiskSalvage {
             guard store.identity.map({ $0.cluster == settings.topology.clusterID }) ?? true else {
                 throw NodeFailure("this disk belongs to another federation, which has another name or trust domain")
             }
-            let keyring = try await openSeals(of: owner(of: store))
+            let directory = Self.directory(in: store)
+            try refuseCopy(directory.cluster?.provenance, in: node.directory.state)
+            let keyring = try await openSeals(of: owner(of: store, by: directory))
             defer { keyring.close() }
             parts = try salvage(store, into: keeper, under: keyring, noting: &problems)
         } catch {
@@ -154,16 +157,28 @@ struct DiskSalvage {
         return try RocksDBStore(path: "\(copy)/store", options: options)
     }
 
-    /// The name of the disk's node. The topology file lacks a node that was replaced, so the disk is asked first.
-    private func owner(of store: RocksDBStore) -> String? {
-        guard let number = store.identity?.node else { return nil }
+    private static func directory(in store: any NodeStore) -> DirectoryState {
         let directory = DirectoryReplica()
         if let stored = try? store.groups().first(where: { $0.group == GroupID.directory }),
             let rows = try? store.table(of: stored.group)
         {
             directory.didLoad(rows, at: stored.applied)
         }
-        return directory.view.state.node(number)?.name ?? settings.topology.nodes.first { $0.number == number }?.name
+        return directory.view.state
+    }
+
+    /// A rehearsal has the original's keys and secrets, so a merge would repeat what it has disabled and destroyed.
+    private func refuseCopy(_ disk: Provenance?, in own: DirectoryState) throws {
+        guard disk.map(Ancestry(own: own.cluster?.trail.root).standing(of:)) == .copy else { return }
+        throw NodeFailure(
+            "this disk belongs to a copy that was restored with --as-copy, and this node has not joined that copy: "
+                + "start without the option")
+    }
+
+    /// The name of the disk's node. The topology file lacks a node that was replaced, so the disk is asked first.
+    private func owner(of store: RocksDBStore, by directory: DirectoryState) -> String? {
+        guard let number = store.identity?.node else { return nil }
+        return directory.node(number)?.name ?? settings.topology.nodes.first { $0.number == number }?.name
     }
 
     /// Opens the disk's own root key with the seals that this node's command line defines.

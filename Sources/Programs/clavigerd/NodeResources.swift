@@ -54,7 +54,7 @@ struct NodeResources {
             directory: settings.auditPath, node: settings.node.name, region: settings.node.region)
         audit = try AuditLog(configuration, metrics: metrics)
         changes = ChangeAuditor(audit: audit, configuration: configuration) { [directory] in
-            directory.state.cluster?.copyMark
+            directory.state.cluster?.provenance
         }
         admission = try CertificateAdmission(material, regions: settings.topology.regions.map(KeyModel.Region.init)) {
             [directory] in directory.state

@@ -79,6 +79,8 @@ extension DirectoryRemnant {
 
     /// What is left to do about a remnant of the directory.
     package struct Verdict: Hashable, Sendable {
+        /// Of the remnant's trail. It tells the federation.
+        package let root: MarkID?
         package let revocations: [Revocation]
         /// By placement: the writes of which it has yet to warn, as a redo takes them.
         package private(set) var writes: [PlacementName: [LostWrite]] = [:]
@@ -91,6 +93,7 @@ extension DirectoryRemnant {
             on remnant: DirectoryRemnant, in serving: ClusterRecord, placements: [PlacementName],
             answers: [PlacementName: Answer]
         ) {
+            root = remnant.trail.root
             revocations = remnant.undoneRevocations(in: serving)
             guard !remnant.lostPlaces(beside: serving.trail).isEmpty else {
                 allowsErasure = revocations.isEmpty

@@ -29,6 +29,8 @@ package struct MergeFinding: Hashable, Sendable {
         case listed
         /// It stays in the source, which is therefore not merged yet.
         case left
+        /// The source has taken this away, and the merge does so again.
+        case repeated
     }
 
     package let result: Result

@@ -5,41 +5,54 @@ package struct ChangeMark: Hashable, Sendable {
 
     /// The most bytes of both texts. The field `door` of a record also has the protocol and a trace.
     package static let longestTexts = 955
+    private static let copyPrefix = "copy:"
 
     /// Nil unless the change is a write that a history can lose.
     package let place: TrailPlace?
-    /// The root of the directory's trail, for a write of the directory. Nil for a write of a placement.
-    package let directory: MarkID?
-    /// The `copyMark` of the federation that has made the change. What a rehearsal takes away is no loss elsewhere.
-    package let copy: UInt64?
+    /// The federation that has made the write. Nil without a place, or if the node did not know its directory yet.
+    package let provenance: Provenance?
+    private let isOfDirectory: Bool
     package private(set) var redo: Redo
 
-    package init(at place: TrailPlace?, inDirectory root: MarkID? = nil, inCopy copy: UInt64? = nil, _ redo: Redo) {
+    package init(at place: TrailPlace?, _ redo: Redo) { self.init(at: place, in: nil, isOfDirectory: false, redo) }
+
+    package init(at place: TrailPlace?, inDirectory root: MarkID?, _ redo: Redo) {
+        self.init(at: place, in: root.map { Provenance(root: $0) }, isOfDirectory: root != nil, redo)
+    }
+
+    private init(at place: TrailPlace?, in provenance: Provenance?, isOfDirectory: Bool, _ redo: Redo) {
         self.place = place
-        directory = root
-        self.copy = copy
+        self.provenance = provenance
+        self.isOfDirectory = isOfDirectory
         self.redo = redo
         if !redo.isHarmless { self.redo = redo.fitted(into: Self.longestTexts - placeText.utf8.count) }
     }
 
-    /// The mark as a node records it, whose federation has this `copyMark`.
-    package func made(inCopy copy: UInt64?) -> ChangeMark {
-        copy == nil ? self : ChangeMark(at: place, inDirectory: directory, inCopy: copy, redo)
+    /// The root of the directory's trail, for a write of the directory. Nil for a write of a placement.
+    package var directory: MarkID? { isOfDirectory ? provenance?.root : nil }
+
+    /// The mark as a node of that federation records it.
+    package func made(in federation: Provenance?) -> ChangeMark {
+        guard place != nil, let federation else { return self }
+        return ChangeMark(at: place, in: federation, isOfDirectory: isOfDirectory, redo)
     }
 
-    /// The place, or `-` for none. `ROOT/` precedes it for a write of the directory, and `COPY:` precedes both in a copy.
+    /// The place, or `-` for none. `ROOT/` precedes it for a write of the directory, and `ROOT:` for one of a
+    /// placement. In a copy the text begins with `copy:`.
     package var placeText: String {
-        (copy.map { "\($0):" } ?? "") + (directory.map { "\($0)/" } ?? "") + (place?.text ?? "-")
+        let prefix = provenance.map { "\($0.isCopy ? Self.copyPrefix : "")\($0.root)\(isOfDirectory ? "/" : ":")" }
+        return (prefix ?? "") + (place?.text ?? "-")
     }
 
     /// Nil unless `placeText` and `Redo.text` can have made the texts.
     package init?(placeText: String, redoText: String) {
-        let halves = placeText.split(separator: ":")
-        let parts = halves.last?.split(separator: "/").map(String.init) ?? []
-        copy = halves.count == 2 ? UInt64(halves[0]) : nil
         guard redoText.utf8.count <= Self.longestTexts, let redo = Redo(text: redoText) else { return nil }
-        place = parts.last.flatMap(TrailPlace.init(text:))
-        directory = parts.count == 2 ? MarkID(hexadecimal: parts[0]) : nil
+        let isCopy = placeText.hasPrefix(Self.copyPrefix)
+        let parts = placeText.dropFirst(isCopy ? Self.copyPrefix.count : 0).split { $0 == "/" || $0 == ":" }
+        let root = parts.count == 2 ? MarkID(hexadecimal: String(parts[0])) : nil
+        place = parts.last.flatMap { TrailPlace(text: String($0)) }
+        provenance = root.map { Provenance(root: $0, isCopy: isCopy) }
+        isOfDirectory = placeText.contains("/")
         self.redo = redo
         guard self.placeText.utf8.elementsEqual(placeText.utf8) else { return nil }
     }

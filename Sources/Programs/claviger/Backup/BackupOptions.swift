@@ -3,6 +3,8 @@ import ArgumentParser
 import Backup
 import BackupJobs
 import ClientAPI
+import HistoryMessages
+import KeyModel
 import NIOCore
 import ObjectStorage
 import Sovereignty
@@ -89,7 +91,10 @@ struct AuditFiles: ParsableArguments {
 
     func read(placement: String, for federation: FederationOptions) async throws -> AuditEvidence {
         let evidence = try AuditEvidence.read(audit, placement: placement)
-        if evidence.hasRecordsOfCopies { try evidence.checkUse(inCopy: await federation.backupOwner()?.copy) }
+        guard evidence.hasRecordsOfCopies else { return evidence }
+        // A redo would refuse them too, but only after the placement was closed.
+        let own = try await federation.use { Trail(try await $0.describeFederation().directoryTrail).root }
+        try evidence.filesOfStrangers(to: Ancestry(own: own))
         return evidence
     }
 }

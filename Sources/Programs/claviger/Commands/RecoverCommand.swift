@@ -54,10 +54,10 @@ struct RecoverCommand: AsyncParsableCommand {
     @Option(help: ArgumentHelp("Replaces a node that is lost for good. Can be repeated.", valueName: "old=new"))
     var replace: [String] = []
 
-    @Flag(help: "Restores the backups of another federation as a rehearsal, and fences nothing.")
+    @Flag(help: "Takes the backups and exports of another federation as a rehearsal, and fences nothing.")
     var asCopy = false
 
-    @Flag(help: "Restores the backups of another federation in its place, and fences its disks.")
+    @Flag(help: "Takes the backups and exports of another federation in its place, and fences its disks.")
     var originalIsLost = false
 
     @OptionGroup var consent: Consent
@@ -122,7 +122,7 @@ struct RecoverCommand: AsyncParsableCommand {
     }
 
     private static func source(_ text: String, of option: String) throws -> SourceName {
-        guard let name = SourceName(text) else {
+        guard let name = SourceName(text), name.id.first?.isNumber == true else {
             throw ValidationError("\(option): write a backup's ID, or NODE/ID for a remnant, as the plan names them")
         }
         return name

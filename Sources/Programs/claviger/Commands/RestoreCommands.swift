@@ -194,7 +194,10 @@ struct RestoreCommand: AsyncParsableCommand {
                 if topologyOut == nil { try result.federation?.writeTopology(to: nil, ofBackup: manifest.id) }
                 result.missingApprovals = 0
                 if let owner, !asCopy { await archive.tryToCompare(catalog.made(by: owner), with: client) }
-                if redo { result.redo = try await PlacementOpening(client, placement.name, records).run() }
+                if redo {
+                    result.redo = try await PlacementOpening(client, placement.name, records, trustsStrangers: true)
+                        .run()
+                }
                 result.stage = result.redo?.stage ?? (hold ? .held : .open)
             }
             return result

@@ -160,6 +160,7 @@ extension DisasterFacts.DirectoryRemnant {
             case .unreadable, .UNRECOGNIZED: .unreadable
             }
         self.init(at: node, file: status.file, state)
+        root = MarkID(hexadecimal: status.root)
         revoked = status.revoked
         unanswered = status.unanswered
         for lacked in status.warnings { writes[lacked.placement] = lacked.writes.compactMap(LostWrite.init(_:)) }

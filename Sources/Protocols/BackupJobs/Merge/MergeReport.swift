@@ -31,6 +31,7 @@ package struct MergeReport: Encodable, Sendable {
     package private(set) var left: [Row] = []
     /// Where the source may have taken access away.
     package private(set) var warnings: [String] = []
+    package private(set) var repeated: [Row] = []
 
     init(of source: SourceName, isRehearsal: Bool) {
         self.source = source.description
@@ -55,6 +56,7 @@ package struct MergeReport: Encodable, Sendable {
         lines += renamed.map { "renamed and disabled: \($0.subject), now \($0.detail)" }
         lines += disabled.map { "disabled: \($0.line)" } + taken.map { "taken as the next version: \($0.subject)" }
         lines += listed.map { "not added: \($0.line)" } + left.map { "left in the source: \($0.line)" }
+        lines += repeated.map { "repeated: \($0.line)" }
         lines += warnings.map { "warning: \($0)" }
         let result = (isRehearsal ? "would be " : "is ") + (isComplete ? "merged" : "partly merged")
         return (["\(phrase) \(result)"] + lines.map { "  \($0)" }).joined(separator: "\n")
@@ -75,6 +77,7 @@ package struct MergeReport: Encodable, Sendable {
             case .taken: taken.append(row)
             case .listed: if listed.last != row { listed.append(row) }
             case .left: left.append(row)
+            case .repeated: repeated.append(row)
             }
         }
     }

@@ -55,7 +55,6 @@ final class RecoveryCollector {
         guard let survey = picture.survey else { return picture }
         // A caller without the right to ask learns nothing, which must not read as the loss of every node.
         if survey.federation.groups.isEmpty { _ = try survey.answers[survey.federation.answeredBy]?.get() }
-        try evidence(of: "").checkUse(inCopy: BackupOwner(survey.federation).copy)
         picture.facts = survey.disasterFacts
         picture.facts.orders = orders
         if let name = orders.placement, !picture.facts.placements.contains(where: { $0.name == name }) {
@@ -65,6 +64,7 @@ final class RecoveryCollector {
         where placement.name == orders.placement ?? placement.name {
             picture.facts.placements[place] = try await completed(placement, of: survey, client, into: &picture)
         }
+        try noteStrangers(in: &picture)
         // A wrong path must not read as a federation that has lost nothing.
         guard inputs.locations.isEmpty || backups.values.contains(where: { !$0.isEmpty }) else {
             let wanted = orders.placement.map { "placement \($0)" } ?? "any placement that this federation has"
@@ -73,6 +73,17 @@ final class RecoveryCollector {
                     + "apply the topology first. If you have no backups, omit the option")
         }
         return picture
+    }
+
+    private func noteStrangers(in picture: inout Picture) throws {
+        let ancestry = Ancestry(
+            own: picture.directoryTrail.root, ledgers: picture.histories.values.map(\.ledger),
+            replacesAnother: inputs.succession != nil)
+        picture.facts.exportsOfStrangers = try evidence(of: "").filesOfStrangers(to: ancestry)
+        for (place, remnant) in picture.facts.directoryRemnants.enumerated() {
+            let standing = remnant.root.map { ancestry.standing(of: Provenance(root: $0)) }
+            picture.facts.directoryRemnants[place].isOfStranger = standing == .stranger
+        }
     }
 
     /// The placement with what the backups and the exports say of it.
@@ -88,7 +99,7 @@ final class RecoveryCollector {
         let places = try await places(of: name, in: survey.federation)
         var history = placement.rows.map { _ in KnownHistory() }
         var survivorEnd: TrailPlace?
-        let hasFiles = !places.isEmpty || !inputs.exports.isEmpty
+        let hasFiles = !places.isEmpty || !inputs.exports.isEmpty || !picture.facts.directoryRemnants.isEmpty
         if hasFiles, placement.rows?.featureLevel ?? 0 >= FeatureLevel.markedHistories {
             let described = try await client.history(of: name, timeout: .seconds(5))
             let known = KnownHistory(described)

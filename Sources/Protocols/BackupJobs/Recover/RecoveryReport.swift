@@ -61,7 +61,7 @@ package struct RecoveryReport: Encodable {
     let lost: [Loss]
     let merges: [MergeReport]
     private let plan: DisasterPlan
-    /// What the audit exports cannot tell, and the options that had no effect.
+    /// What the audit exports cannot tell.
     private let caveats: [String]
 
     init(_ plan: DisasterPlan, done: [PlanStep], lost: [Loss], merges: [MergeReport], caveats: [String]) {

@@ -36,9 +36,8 @@ package final class RecoveryRun {
     private var forgottenMoves: [String: String] = [:]
     private var attempts: [PlanStep: Attempt] = [:]
     private var waitingSince: [PlanWait: ContinuousClock.Instant] = [:]
-    private var namedWaits: Set<PlanWait> = []
-    /// As of the first round, because an order that has been carried out names nothing either.
-    private var idleOrders: [String]?
+    private var said: Set<String> = []
+    private var hasCheckedOrders = false
     private var heardNodes: Set<String> = []
     private var rehearsed: [PlanStep: StepResult] = [:]
     private var confirmed: Set<PlanStep> = []
@@ -56,7 +55,9 @@ package final class RecoveryRun {
 
     package func run(connect: Connect) async throws -> RecoveryReport {
         // A wrong file is refused before anything changes.
-        _ = try collector.evidence(of: "")
+        for file in try collector.evidence(of: "").files where file.placements.isEmpty {
+            Console.complain("warning: \(file.path) has no record")
+        }
         var lastAnswer: ContinuousClock.Instant?
         let began = ContinuousClock.now
         while true {
@@ -85,10 +86,7 @@ package final class RecoveryRun {
         let plan = DisasterPlan(picture.facts)
         for wait in plan.waits where waitingSince[wait] == nil { waitingSince[wait] = .now }
         waitingSince = waitingSince.filter { plan.waits.contains($0.key) || plan.needs.contains(.stalled($0.key)) }
-        for (wait, since) in waitingSince where .now - since > Self.quietTime && namedWaits.insert(wait).inserted {
-            Console.complain("waiting: \(wait.text)")
-        }
-        if idleOrders == nil, picture.facts.directory.hasMajority { idleOrders = picture.facts.idleOrders }
+        explain(picture)
         attempts = attempts.filter { step, _ in plan.entries.contains { $0.step == step } }
         let steps = RecoverySteps(client, inputs, collector, picture)
 
@@ -113,6 +111,23 @@ package final class RecoveryRun {
             previewed.formUnion(plan.entries.map(\.step))
         }
         for step in ready where isDue(step) { await take(step, with: steps) }
+    }
+
+    /// Says once what keeps the run waiting, and what it cannot use.
+    private func explain(_ picture: RecoveryCollector.Picture) {
+        var lines = waitingSince.filter { .now - $0.value > Self.quietTime }.map { "waiting: \($0.key.text)" }
+        for (step, attempt) in attempts where attempt.lastEnded - attempt.firstEnded > Self.quietTime {
+            lines.append("waiting to \(step.text)" + (attempt.failure.map { ": \($0)" } ?? ""))
+        }
+        for case (let node, .failure(let error)) in picture.survey?.answers ?? [:] where !error.mayPass {
+            lines.append("warning: \(node) runs, but refuses this caller, and so counts as lost: \(error)")
+        }
+        // Later on, an order that has been carried out names nothing either.
+        if !hasCheckedOrders, picture.facts.directory.hasMajority {
+            hasCheckedOrders = true
+            lines += picture.facts.idleOrders.map { "warning: \($0)" }
+        }
+        for line in lines.sorted() where said.insert(line).inserted { Console.complain(line) }
     }
 
     /// A step that a confirmed plan has listed is asked about again only if its rehearsal has more to say.
@@ -178,11 +193,11 @@ package final class RecoveryRun {
 
     private func report(on plan: DisasterPlan, _ picture: RecoveryCollector.Picture) throws -> RecoveryReport {
         var lost: [RecoveryReport.Loss] = []
-        var caveats = idleOrders ?? []
+        var caveats: [String] = []
         for placement in picture.facts.placements.map(\.name) where placement == orders.placement ?? placement {
             let evidence = try collector.evidence(of: placement)
             // Beside rows that a source is going to replace, every write would look lost.
-            guard !awaitsBase(placement, in: plan) else { continue }
+            guard !awaitsBase(placement, in: plan), picture.facts.exportsOfStrangers.isEmpty else { continue }
             // Without marks only the rehearsals could tell what is lost.
             let changes =
                 picture.histories[placement].map { evidence.lostChanges(beside: $0, directory: picture.directoryTrail) }

@@ -53,7 +53,7 @@ struct RecoverySteps {
             case .merge(let name, let source): return try await merge(source, into: name, isRehearsal: isRehearsal)
             case .discard(let name, let source): return try await discard(source, of: name, isRehearsal: isRehearsal)
             case .replaceNodes(let successors): return try await replace(successors, isRehearsal: isRehearsal)
-            case .repeatWrites(let name) where isRehearsal: return try lostWrites(of: name)
+            case .repeatWrites(let name) where isRehearsal: return try await lostWrites(of: name)
             case _ where isRehearsal: return StepResult()
             case .rejoinEmpty(let node): _ = try await client.rejoinNode(node, keepingStores: false)
             case .rejoinWithStores(let node): _ = try await client.rejoinNode(node, keepingStores: true)
@@ -62,7 +62,9 @@ struct RecoverySteps {
             case .adopt(let name, let node): try await adopt(name, at: node)
             case .redo(let name):
                 let evidence = try collector.evidence(of: name)
-                let outcome = try await PlacementOpening(client, name, evidence).run(awaitingSources: true)
+                // The plan has no redo while an export is of a stranger.
+                let opening = PlacementOpening(client, name, evidence, trustsStrangers: true)
+                let outcome = try await opening.run(awaitingSources: true)
                 return StepResult(details: evidence.files.isEmpty ? "" : outcome.text)
             case .repeatWrites(let name):
                 let history = KnownHistory(try await client.history(of: name))
@@ -82,9 +84,10 @@ struct RecoverySteps {
         }
     }
 
-    private func lostWrites(of placement: String) throws -> StepResult {
+    private func lostWrites(of placement: String) async throws -> StepResult {
         let evidence = try collector.evidence(of: placement)
-        let changes =
+        var changes = evidence.lostRevocations(revoked: try await client.revocations().entries.map(\.subject))
+        changes +=
             picture.histories[placement].map { evidence.lostChanges(beside: $0, directory: picture.directoryTrail) }
             ?? []
         let warnings = picture.facts.directoryWrites(lackedBy: placement).map { "warning: lost write: \($0.warning)" }

@@ -43,17 +43,6 @@ extension AuditEvidence {
         return evidence
     }
 
-    package var hasRecordsOfCopies: Bool { files.contains { !$0.copies.isEmpty } }
-
-    /// Refuses the exports of a copy in every other federation, where a redo would disable and destroy what only the
-    /// rehearsal had. `copyMark` is that of the federation which is to use them, or nil if it is no copy.
-    package func checkUse(inCopy copyMark: UInt64?) throws {
-        guard let file = files.first(where: { $0.copies.contains { $0 != copyMark } }) else { return }
-        throw CommandFailure(
-            "\(file.path) has records of a copy that was restored with --as-copy, and this federation is not that "
-                + "copy: omit the file, and pass the exports of this federation or of the one that it replaces")
-    }
-
     /// Line by line, since exports are large. The body is told whether a line has its end.
     private static func lines(of path: String, _ body: (ArraySlice<UInt8>, Bool) throws -> Void) throws {
         let file = open(path, O_RDONLY | O_CLOEXEC)

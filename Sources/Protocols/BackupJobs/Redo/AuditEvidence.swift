@@ -11,8 +11,8 @@ package struct AuditEvidence {
         /// Of which it has records; the empty name stands for the federation.
         var placements: Set<String> = []
         var endsInHalfLine = false
-        /// The copies that have made some of its changes.
-        var copies: Set<UInt64> = []
+        /// The federations that have made its changes.
+        var provenances: Set<Provenance> = []
     }
 
     /// The records of one node. Times are milliseconds since 1970.
@@ -83,7 +83,7 @@ package struct AuditEvidence {
 
     mutating func add(_ line: AuditLine, from file: inout File) {
         file.placements.insert(line.placement)
-        if let copy = line.mark?.copy { file.copies.insert(copy) }
+        if let provenance = line.mark?.provenance { file.provenances.insert(provenance) }
         wholeLogs[line.log, default: Log()].count(line)
         let mayHaveHappened = line.outcome == "ok" || line.outcome == "outcomeUnknown" || line.mark?.place != nil
         if line.mark?.directory != nil { directoryWrites.append(line) }

@@ -28,8 +28,13 @@ package struct PlacementOpening {
     private let client: FailoverClient
     private let placement: String
     private let evidence: AuditEvidence
+    private let trustsStrangers: Bool
 
-    package init(_ client: FailoverClient, _ placement: String, _ evidence: AuditEvidence) {
+    /// `trustsStrangers` lets the exports of another federation count, which this one replaces.
+    package init(
+        _ client: FailoverClient, _ placement: String, _ evidence: AuditEvidence, trustsStrangers: Bool = false
+    ) {
+        self.trustsStrangers = trustsStrangers
         self.client = client
         self.placement = placement
         self.evidence = evidence
@@ -99,8 +104,9 @@ package struct PlacementOpening {
         from start: Claviger_V1_RestoreState, beside history: KnownHistory?, noting outcome: inout Outcome
     ) async throws -> Claviger_V1_RestoreState {
         var state = start
-        outcome.revoked = try await revokeCertificates()
         let directory = Trail(try await client.describeFederation().directoryTrail)
+        if !trustsStrangers { try refuseStrangers(to: directory, history) }
+        outcome.revoked = try await revokeCertificates()
         var unmarked: [LostChange] = []
         if state.knownStage != .open {
             let known = history ?? KnownHistory()
@@ -125,6 +131,15 @@ package struct PlacementOpening {
         let warnings = writes.map(\.warning).filter { !$0.isEmpty }
         outcome.warnings = warnings + spared.filter { !warnings.contains($0) }
         return state
+    }
+
+    private func refuseStrangers(to directory: Trail, _ history: KnownHistory?) throws {
+        let ancestry = Ancestry(own: directory.root, ledgers: history.map { [$0.ledger] } ?? [])
+        guard let path = try evidence.filesOfStrangers(to: ancestry).first else { return }
+        throw CommandFailure(
+            "nothing was repeated, because \(path) has records of another federation: run `claviger placement open "
+                + "\(placement) --redo` without that file. If this federation replaces that one, run `claviger "
+                + "recover --original-is-lost` with it")
     }
 
     private func repeatMarked(

@@ -477,6 +477,9 @@ package nonisolated struct Claviger_V1_DirectoryRemnantStatus: Sendable {
   /// The placements that have not told which of those they lack.
   package var unanswered: [String] = []
 
+  /// The first mark of its trail, in hexadecimal. Empty below feature level 6.
+  package var root: String = String()
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package nonisolated enum Standing: SwiftProtobuf.Enum, Swift.CaseIterable {
@@ -1163,7 +1166,7 @@ nonisolated extension Claviger_V1_RemnantStatus.Standing: SwiftProtobuf._ProtoNa
 
 nonisolated extension Claviger_V1_DirectoryRemnantStatus: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".DirectoryRemnantStatus"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}file\0\u{1}standing\0\u{1}revoked\0\u{1}warnings\0\u{1}unanswered\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}file\0\u{1}standing\0\u{1}revoked\0\u{1}warnings\0\u{1}unanswered\0\u{1}root\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1176,6 +1179,7 @@ nonisolated extension Claviger_V1_DirectoryRemnantStatus: SwiftProtobuf.Message,
       case 3: try { try decoder.decodeRepeatedStringField(value: &self.revoked) }()
       case 4: try { try decoder.decodeRepeatedMessageField(value: &self.warnings) }()
       case 5: try { try decoder.decodeRepeatedStringField(value: &self.unanswered) }()
+      case 6: try { try decoder.decodeSingularStringField(value: &self.root) }()
       default: break
       }
     }
@@ -1197,6 +1201,9 @@ nonisolated extension Claviger_V1_DirectoryRemnantStatus: SwiftProtobuf.Message,
     if !self.unanswered.isEmpty {
       try visitor.visitRepeatedStringField(value: self.unanswered, fieldNumber: 5)
     }
+    if !self.root.isEmpty {
+      try visitor.visitSingularStringField(value: self.root, fieldNumber: 6)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1206,6 +1213,7 @@ nonisolated extension Claviger_V1_DirectoryRemnantStatus: SwiftProtobuf.Message,
     if lhs.revoked != rhs.revoked {return false}
     if lhs.warnings != rhs.warnings {return false}
     if lhs.unanswered != rhs.unanswered {return false}
+    if lhs.root != rhs.root {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -152,7 +152,7 @@ package nonisolated struct Claviger_V1_MergeChunkResponse: Sendable {
     // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
     // methods supported on all messages.
 
-    /// added, renumbered, renamed, disabled, taken, listed or left.
+    /// added, renumbered, renamed, disabled, taken, listed, left or repeated.
     package var result: String = String()
 
     /// key, policy, grant, approver, publication, kmip-name, or a kind of resource.

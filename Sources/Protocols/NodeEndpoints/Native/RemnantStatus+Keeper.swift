@@ -59,6 +59,7 @@ extension Claviger_V1_DirectoryRemnantStatus {
         case .unreadable: standing = .unreadable
         case .compared(let verdict):
             standing = .compared
+            root = verdict.root.map { "\($0)" } ?? ""
             revoked = verdict.revocations.map(\.subject)
             unanswered = verdict.unanswered.map(\.rawValue)
             warnings = verdict.writes.sorted { $0.key < $1.key }.map { placement, writes in

@@ -100,7 +100,9 @@ actor MergeJob {
             default: break
             }
         }
-        if run.isRehearsal { comparison.assume(run.due(among: writes)) }
+        let due = run.due(among: writes)
+        if run.isRehearsal { comparison.assume(due) }
+        note(due.flatMap(\.steps).map { run.finding(of: $0.change) })
         rows = read
         federationBytes += contents.federationBytes
         return Work(rows: whole, writes: writes, facts: facts)

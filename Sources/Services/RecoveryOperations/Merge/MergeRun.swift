@@ -31,6 +31,16 @@ struct MergeRun: Sendable {
         return writes.filter { write in write.place.map { history.hasLost($0) && !history.hasRepeated($0) } ?? true }
     }
 
+    func finding(of change: RepeatedChange) -> MergeFinding {
+        let view = view
+        return change.finding { id in
+            view.key(id).map { "\($0.key.name)" }
+        } and: { id in
+            let kind = try? view.kind(restoring: id, atLevel: view.featureLevel)
+            return kind.map { MergedResources.name(of: id, of: $0, in: runtime.name) } ?? "of an unknown kind"
+        }
+    }
+
     /// Repeats the writes that are due, and raises the warnings.
     func redo(_ writes: [LostWrite], in context: RequestContext) async throws(KMSError) {
         for batch in Self.batches(of: due(among: writes), size: \.size) {

@@ -121,7 +121,7 @@ struct MergedResources: Sendable {
         }
     }
 
-    private static func name(of id: ResourceID, of kind: ResourceKind, in placement: PlacementName) -> String {
+    static func name(of id: ResourceID, of kind: ResourceKind, in placement: PlacementName) -> String {
         kind.isBearerSecret ? id.reportedName(of: kind) : "\(placement)/\(id.path)"
     }
 }

@@ -1,6 +1,6 @@
 package import Audit
 package import Cluster
-import KeyModel
+package import KeyModel
 package import KeyReplication
 package import Raft
 import Storage
@@ -31,15 +31,15 @@ package final class ChangeAuditor: Sendable {
 
     private let audit: AuditLog
     private let configuration: AuditConfiguration
-    private let copyMark: @Sendable () -> UInt64?
+    private let provenance: @Sendable () -> Provenance?
     private let cursors = Mutex<[GroupID: ChangeCursor]>([:])
     private let signals = AsyncStream.makeStream(of: Void.self, bufferingPolicy: .bufferingNewest(1))
 
-    /// `configuration` is that of `audit`. `copyMark` returns that of the federation.
+    /// `configuration` is that of `audit`. `provenance` returns that of the federation.
     package init(
-        audit: AuditLog, configuration: AuditConfiguration, copyMark: @escaping @Sendable () -> UInt64? = { nil }
+        audit: AuditLog, configuration: AuditConfiguration, provenance: @escaping @Sendable () -> Provenance? = { nil }
     ) {
-        self.copyMark = copyMark
+        self.provenance = provenance
         self.audit = audit
         self.configuration = configuration
     }
@@ -166,7 +166,7 @@ package final class ChangeAuditor: Sendable {
     private func rows(of change: AppliedChange, at place: AuditedChange, in placement: String) -> [EncodedRecord] {
         let keyID = change.outcome?.key?.id.bytes
         let body = change.command.body
-        let mark = change.mark?.made(inCopy: copyMark())
+        let mark = change.mark?.made(in: provenance())
         let notes = change.facts?.auditNotes ?? body.auditNotesWithoutFacts
         let details = body.auditDetails
         let lacksNotes = AuditRecord.mayLackNotes(carried: change.header.auditRecord)

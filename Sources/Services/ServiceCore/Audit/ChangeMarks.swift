@@ -10,7 +10,7 @@ extension NodeCore {
         guard let cluster = directory.state.cluster,
             let mark = ChangeMark(after: record.mark, body, at: index, on: cluster.trail)
         else { return }
-        record.mark = mark.made(inCopy: cluster.copyMark)
+        record.mark = mark.made(in: cluster.provenance)
     }
 }
 

@@ -13,10 +13,10 @@ package struct CommandEntry {
     private let command: KeyCommand
     private let runtime: PlacementRuntime
     private let carriesRecord: Bool
-    private let copy: UInt64?
+    private let provenance: Provenance?
 
     /// Leaves the header's audit record out where the entry has no room for it.
-    init(_ body: KeyCommand.Body, header: CommandHeader, at runtime: PlacementRuntime, inCopy copy: UInt64?) {
+    init(_ body: KeyCommand.Body, header: CommandHeader, at runtime: PlacementRuntime, in provenance: Provenance?) {
         var header = header
         var payload = KeyCommandCodec.encode(KeyCommand(body, header: header))
         if payload.count > Self.maximumBytesWithRecord {
@@ -26,7 +26,7 @@ package struct CommandEntry {
         self.payload = payload
         command = KeyCommand(body, header: header)
         self.runtime = runtime
-        self.copy = copy
+        self.provenance = provenance
         carriesRecord = !header.auditRecord.isEmpty
     }
 
@@ -41,7 +41,7 @@ package struct CommandEntry {
         call.record.notes += runtime.view.recentChanges.facts(at: token.index)?.auditNotes ?? []
         if carriesRecord { call.recordState = .inLogEntry(refusal.map { AuditOutcome($0.code) } ?? .done) }
         if carriesRecord || refusal == nil { call.record.change = AuditedChange(seenByCallerAt: token) }
-        call.record.mark = runtime.view.mark(of: command, at: applied.position, outcome: outcome)?.made(inCopy: copy)
+        call.record.mark = runtime.view.mark(of: command, at: applied.position, outcome: outcome)?.made(in: provenance)
         if let refusal { throw refusal }
         return Written(outcome, token: token)
     }

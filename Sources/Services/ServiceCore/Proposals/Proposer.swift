@@ -69,7 +69,7 @@ package struct Proposer: Sendable {
             call.record.latencyNanoseconds = monotonicNow() &- call.context.receivedAt
             header.auditRecord = call.record.carried
         }
-        return CommandEntry(body, header: header, at: runtime, inCopy: core.directory.state.cluster?.copyMark)
+        return CommandEntry(body, header: header, at: runtime, in: core.directory.state.cluster?.provenance)
     }
 
     /// Proposes a caller's command that may stand in the log twice, and so needs no idempotency record.

@@ -62,15 +62,17 @@ struct RedoTextTests {
     }
 
     @Test func `a mark is read back from its texts`() {
+        let copy = Provenance(root: Self.key, isCopy: true)
         let marks = [
             ChangeMark.unwritten, ChangeMark(at: Self.place, .narrowing),
             ChangeMark(at: Self.place, inDirectory: Self.key, .harmless),
-            ChangeMark(at: Self.place, inDirectory: Self.key, inCopy: .max, .narrowing),
-            ChangeMark.unwritten.made(inCopy: 7),
+            ChangeMark(at: Self.place, inDirectory: Self.key, .narrowing).made(in: copy),
+            ChangeMark(at: Self.place, .narrowing).made(in: copy),
+            ChangeMark(at: Self.place, .harmless).made(in: Provenance(root: Self.key)),
         ]
         for mark in marks { #expect(ChangeMark(placeText: mark.placeText, redoText: mark.redo.text) == mark) }
         for text in [
-            "", "x", ":-", "x:-", "07:-", "7:7:-", "x/\(Self.place.text)", "/\(Self.place.text)",
+            "", "x", ":-", "x:-", "copy:-", "copy:\(Self.place.text)", "x/\(Self.place.text)", "/\(Self.place.text)",
             "\(Self.key)/\(Self.key)/-",
         ] {
             #expect(ChangeMark(placeText: text, redoText: "harmless") == nil)
