@@ -115,7 +115,8 @@ extension DisasterPlan {
         _ placement: Placement, from name: SourceName, replaces: Bool, _ facts: DisasterFacts, isReady: Bool
     ) {
         guard let source = placement.sources.first(where: { $0.name == name }) else {
-            return add(.source(placement.name, name))
+            let isAwaited = placement.rows?.successor == name || placement.rows?.openSources.contains(name) == true
+            return add(isAwaited ? .source(placement.name, name) : .namedSource(placement.name, name))
         }
         // A recovery never raises the feature level, because that ends every way back to the older release.
         guard max(source.featureLevel, FeatureLevel.safeRestores) <= facts.featureLevel else {
@@ -168,7 +169,7 @@ extension DisasterPlan {
             if facts.orders.discarded.contains(absent) {
                 add(.discard(name, absent), isReady: isReady, facts)
             } else {
-                add(.source(name, absent))
+                add(rows.openSources.contains(absent) ? .source(name, absent) : .namedSource(name, absent))
             }
         }
     }

@@ -54,6 +54,10 @@ extension PlanNeed {
         case .source(let name, let source):
             let bring = source.node.map { "start \($0) on its disk" } ?? "run 'claviger recover --backups LOCATION'"
             return "\(source.phrase) of \(name) is not at hand: \(bring). \(Self.discard(source, of: name))"
+        case .namedSource(let name, let source):
+            let bring = source.node.map { "start \($0) on its disk" } ?? "pass its location with --backups"
+            return "\(source.phrase) of \(name) is not at hand: check the name, and \(bring). If an earlier run has "
+                + "used it, omit the option that names it"
         case .naming(let name, let source):
             return "\(source.phrase) has keys or secrets that \(name) lacks, and is too old to tell whether they were "
                 + "deleted: run 'claviger recover \(name) --merge \(source)'. \(Self.discard(source, of: name))"

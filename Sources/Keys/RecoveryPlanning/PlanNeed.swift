@@ -26,8 +26,10 @@ package enum PlanNeed: Hashable, Sendable {
     case backups(String)
     /// The placement serves, and shares no history with these sources.
     case base(String, among: [SourceName])
-    /// A source is on record or was named, and is not at hand.
+    /// A source is on record, and is not at hand.
     case source(String, SourceName)
+    /// Only the operator knows of the source, which is not at hand.
+    case namedSource(String, SourceName)
     /// A source that marks cannot judge has something that the placement lacks.
     case naming(String, SourceName)
     case leftover(String, SourceName)
@@ -65,7 +67,7 @@ package enum PlanNeed: Hashable, Sendable {
         case .topology: "topology"
         case .backups: "backups"
         case .base: "base"
-        case .source: "source"
+        case .source, .namedSource: "source"
         case .naming: "naming"
         case .leftover: "leftover"
         case .brokenRemnant, .brokenDirectoryRemnant: "broken-remnant"
@@ -89,7 +91,7 @@ package enum PlanNeed: Hashable, Sendable {
         case .refusal(let step, _): step.placement
         case .stalled(let wait): wait.placement
         case .upgrade(let name, _), .topology(let name), .backups(let name), .base(let name, _), .source(let name, _),
-            .naming(let name, _),
+            .naming(let name, _), .namedSource(let name, _),
             .leftover(let name, _), .brokenRemnant(let name, _), .laterHistory(let name, _), .open(let name, _),
             .shares(let name, _, _, _, _), .approvals(let name, _), .copyOrOriginal(let name),
             .startFormerHolder(_, let name):
@@ -121,7 +123,8 @@ package enum PlanNeed: Hashable, Sendable {
     package var sources: [SourceName] {
         switch self {
         case .base(_, let sources): sources
-        case .source(_, let source), .naming(_, let source), .leftover(_, let source): [source]
+        case .source(_, let source), .namedSource(_, let source), .naming(_, let source), .leftover(_, let source):
+            [source]
         case .shares(_, let backup, _, _, _): [SourceName(backup: backup)]
         default: []
         }

@@ -189,10 +189,12 @@ def test_a_remnant_with_approvers_of_its_own_waits_for_their_signatures(site):
     site.insist("key create eu/acme/lost")
     site.seal("lost")
     site.put("lost", "value")
+    site.claviger("key disable eu/acme/orders")
     site.name_approvers()
     site.go_on_from_north()
     site.bring_others_back()
 
+    assert "repeated: key eu/acme/orders (disabled)" in site.refusal("recover eu --dry-run")
     assert "approvals" in needs(site.recover("--request eu.request", code=3))
     site.refusal("key show eu/acme/lost")
     assert "and merge remnant " in (site.folder / "eu.request").read_text()

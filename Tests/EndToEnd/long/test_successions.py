@@ -49,6 +49,9 @@ def test_a_copy_and_its_original_leave_each_other_alone(federation):
     set_aside(site, "original")
 
     set_up(site)
+    site.claviger(f"ca revoke --uri spiffe://{TRUST_DOMAIN}/workload/shop")
+    for node in NODES:
+        site.claviger(f"audit export --node {node} --jurisdiction EU --file twin.jsonl")
     restored = json.loads(site.insist(f"{site.release()} --as-copy --yes --output json").stdout)
     assert (restored["backup"], restored["copy"]) == (second, True)
     site.expect_opens("orders")
@@ -68,6 +71,12 @@ def test_a_copy_and_its_original_leave_each_other_alone(federation):
     old = site.federation.run(str(released("0.3").folder / "claviger"), *CREATE.split(), check=False)
     assert old.code == 1 and "is a copy" in old.stderr, old
 
+    site.federation.kill(WEST)
+    disk = shutil.copytree(
+        data_of(site.federation, WEST), site.folder / "copy.disk", ignore=shutil.ignore_patterns("*.sock")
+    )
+    site.federation.start(WEST)
+
     bring_back(site, "original")
     site.insist("key create eu/acme/later")
     site.seal("later")
@@ -81,7 +90,12 @@ def test_a_copy_and_its_original_leave_each_other_alone(federation):
     assert site.json("recover eu --backups vault/backups --dry-run")["steps"] == []
     for command in ("recover --yes", "placement open eu --redo"):
         assert "has records of a copy" in site.refusal(f"{command} --audit copy.jsonl")
+        assert "records of another federation" in site.refusal(f"{command} --audit twin.jsonl")
+    site.federation.kill(WEST)
+    assert "belongs to a copy" in site.refusal(f"local start {WEST} --salvage {disk}")
+    site.federation.start(WEST)
     site.expect_opens("orders")
+    assert "workload/shop" not in site.claviger("ca revoked").text
 
     site.lose_everything()
     assert json.loads(site.insist(f"{site.release()} --yes --output json").stdout)["backup"] == newest

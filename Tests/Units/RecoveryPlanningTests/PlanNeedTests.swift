@@ -29,6 +29,23 @@ struct PlanNeedTests {
         #expect(facts.plan.needs.allSatisfy { $0.kind == "start-node" })
     }
 
+    @Test func `a replacement waits for a successor that the federation has`() {
+        let facts = DisasterFacts.with { $0.orders.replacements = ["a": "typo"] }
+        #expect(facts.plan.needs == [.addNode("typo")] && facts.plan.readySteps.isEmpty)
+    }
+
+    @Test func `a recovered directory replaces its lost voters only together`() {
+        var facts = DisasterFacts.with {
+            $0.lose("a", "b")
+            ($0.directory.voters, $0.directory.working) = (["c"], ["c"])
+            ($0.eu.group.voters, $0.eu.group.working) = (["c"], ["c"])
+            $0.orders.replacements = ["a": "d"]
+        }
+        #expect(facts.plan.needs == [.startNode("b", neededBy: [])] && facts.plan.readySteps.isEmpty)
+        facts.orders.replacements["b"] = "e"
+        #expect(facts.plan.readySteps == [.replaceNodes(["a": "d", "b": "e"])])
+    }
+
     @Test func `an order that names nothing is pointed out`() {
         let facts = DisasterFacts.with {
             $0.add(.backup, .open)
@@ -148,7 +165,24 @@ struct PlanNeedTests {
         let recorded = DisasterFacts.with { $0.eu.rows?.openSources = [.backup] }
         let merged = DisasterFacts.with { $0.orders.merged = [.backup] }
         let base = DisasterFacts.with { $0.orders.base = .source(.backup) }
-        for facts in [recorded, merged, base] { #expect(facts.plan.needs == [.source("eu", .backup)]) }
+        #expect(recorded.plan.needs == [.source("eu", .backup)])
+        for facts in [merged, base] { #expect(facts.plan.needs == [.namedSource("eu", .backup)]) }
+    }
+
+    @Test func `nothing is repeated while an export is of another federation`() {
+        let facts = DisasterFacts.with {
+            $0.eu.unrepeatedWrites = 1
+            $0.exportsOfStrangers = ["a.jsonl"]
+        }
+        #expect(facts.plan.needs == [.exportsOfStrangers(["a.jsonl"])] && facts.plan.entries.isEmpty)
+    }
+
+    @Test func `what a disk of another federation has revoked is not repeated`() {
+        var remnant = DisasterFacts.DirectoryRemnant(at: "a", file: "f", .compared)
+        (remnant.revoked, remnant.isOfStranger) = (["spiffe://d/x"], true)
+        remnant.writes = ["eu": [LostWrite(at: nil, warning: "a policy")]]
+        let facts = DisasterFacts.with { $0.directoryRemnants = [remnant] }
+        #expect(facts.plan.needs == [.diskOfStranger(file: "f", node: "a")] && facts.plan.entries.isEmpty)
     }
 
     @Test func `an old remnant with keys of its own must be named`() {

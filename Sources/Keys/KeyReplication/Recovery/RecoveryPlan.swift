@@ -41,6 +41,10 @@ package struct RecoveryPlan: Sendable {
             "node \(node) does not answer; if it has entries that the survivors lack, start it first. Otherwise, when "
                 + "it returns, it is fenced, or its replica loses those entries or halts"
         }
+        warnings += survey.passedOver.map { node in
+            "an interrupted recovery goes on, although node \(node) has a longer log: that node keeps it as a remnant, "
+                + "which `claviger recover` merges"
+        }
         if evidence.fence != nil {
             warnings.append(
                 "receipts may omit a disk that became a holder after node \(evidence.node) was fenced: once every "

@@ -3,7 +3,7 @@ package import Raft
 
 /// What is left of a group, as one node finds it by asking every node that holds it or held it.
 package struct SurvivorSurvey: Sendable {
-    /// The most advanced log first. Of equal logs, a voter's comes first.
+    /// The one that goes on first: an interrupted claimant, or else the most advanced log. Of equal logs, a voter's.
     package private(set) var survivors: [(node: String, log: LogReport)] = []
     /// Holders that do not answer, each node once. A non-voter may have followed the lost majority, and so have writes
     /// and epoch keys of which the new history knows nothing. Its fence keeps the former out. Receipts wait for
@@ -13,6 +13,8 @@ package struct SurvivorSurvey: Sendable {
     package private(set) var silentLearners: [String] = []
     /// Whether the node that asks is a non-voter, by the directory or by its own rows.
     package private(set) var isAtNonVoter = false
+    /// The survivors whose logs are ahead of an interrupted claimant's.
+    package private(set) var passedOver: [String] = []
     private(set) var hasMajority = false
 
     /// Whom a node asks.
@@ -72,6 +74,20 @@ package struct SurvivorSurvey: Sendable {
         let last = (evidence.row?.nonVoterNodes ?? []).compactMap { state.node($0)?.name }
         let rank = { (node: String) in last.contains(node) ? 0 : 1 }
         survivors.sort { ($0.log.position, rank($0.node), $1.node) > ($1.log.position, rank($1.node), $0.node) }
+        putClaimantFirst(evidence)
+    }
+
+    /// The directory refuses every other claim, because the claimant may begin its history at any moment. A longer
+    /// log that has returned since becomes a remnant.
+    private mutating func putClaimantFirst(_ evidence: NodeEvidence) {
+        guard let founder = evidence.row?.founder,
+            survivors.allSatisfy({ $0.log.last.term.rawValue < founder.term }),
+            let node = evidence.directory.node(replica: founder.replica), evidence.row?.involves(node.number) == true,
+            let place = survivors.firstIndex(where: { $0.node == node.name && $0.log.last != .zero })
+        else { return }
+        let claimant = survivors.remove(at: place)
+        passedOver = survivors.filter { $0.log.position > claimant.log.position }.map(\.node)
+        survivors.insert(claimant, at: 0)
     }
 
     /// Takes in a candidate that is no survivor. `present` is the incarnation that was asked in its place.

@@ -42,7 +42,8 @@ extension SimulatedFederation {
         }
         // The command asks for a person only when it can do nothing else.
         if plan.readySteps.isEmpty, plan.waits.isEmpty { for need in plan.needs { give(need) } }
-        guard facts.placements.allSatisfy({ $0.rows != nil }) else { return false }
+        let planned = facts.placements.filter { $0.name == facts.orders.placement ?? $0.name }
+        guard planned.allSatisfy({ $0.rows != nil }) else { return false }
         if let name = facts.orders.placement {
             if !plan.entries.contains(where: { $0.step.placement == name }), plan.waits.isEmpty {
                 disaster.planned.orders = DisasterOrders()
@@ -195,6 +196,7 @@ extension SimulatedFederation {
                 return
             }
             atHolder(for: job) { open(for: job, at: $0) }
+        case .namedSource: disaster.planned.orders = DisasterOrders()
         // Backups turn up by themselves, and a node with a remnant is down only for a moment.
         case .topology, .backups, .source: break
         // Nothing in these runs can cause another need, so a plan that keeps one fails its run.

@@ -30,6 +30,16 @@ struct RecoveryStepTests {
             scene.evidence.directory.nodes[1] = Scene.node(2, incarnation: 2)
             scene.answer(2, incarnation: 2, with: Scene.log(60, isFenced: true))
         },
+        .init("a kept replica that is ahead of an interrupted claimant", "from n1 without n3, warned") { scene in
+            scene.evidence.directory.nodes[1] = Scene.node(2, incarnation: 2)
+            scene.evidence.directory.groups[0].founder = .init(replica: scene.evidence.replica.rawValue, term: 9)
+            scene.answer(2, incarnation: 2, with: Scene.log(60, isFenced: true))
+        },
+        .init("a kept replica that is ahead of a founder", "from n2 without n3") { scene in
+            scene.evidence.directory.nodes[1] = Scene.node(2, incarnation: 2)
+            scene.evidence.directory.groups[0].founder = .init(replica: scene.evidence.replica.rawValue, term: 3)
+            scene.answer(2, incarnation: 2, with: Scene.log(60, isFenced: true))
+        },
         .init("a later incarnation that leads", "recoveryNotNeeded") { scene in
             scene.evidence.directory.nodes[1] = Scene.node(2, incarnation: 2)
             scene.answer(2, incarnation: 2, with: Scene.log(60, isLeader: true))
