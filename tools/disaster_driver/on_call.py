@@ -187,6 +187,8 @@ class OnCall:
                 self._was_asked_for_succession = True
             case "open":
                 world.attempt("placement", "open", need.placement)
+            case "add-node":
+                self._admit_successors()
             case "set-clock":
                 machines.set_clock(need.node, 0)
             case "network":
@@ -246,9 +248,12 @@ class OnCall:
         world.machines.start(node)
 
     def _add_successor(self, lost: str) -> None:
-        world, machines = self._world, self._world.machines
+        machines = self._world.machines
         machines.layout = machines.layout.with_spare()
         machines.successors[lost] = machines.layout.nodes[-1]
         machines.start(machines.successors[lost])
-        # It admits the node at once, and then waits in vain for the lost one.
-        world.attempt("topology", "apply", str(machines.topology), "--wait", "3")
+        self._admit_successors()
+
+    def _admit_successors(self) -> None:
+        """The command admits them at once, and then waits in vain for the lost nodes."""
+        self._world.attempt("topology", "apply", str(self._world.machines.topology), "--wait", "3")

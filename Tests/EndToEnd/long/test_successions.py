@@ -50,8 +50,8 @@ def test_a_copy_and_its_original_leave_each_other_alone(federation):
 
     set_up(site)
     site.claviger(f"ca revoke --uri spiffe://{TRUST_DOMAIN}/workload/shop")
-    for node in NODES:
-        site.claviger(f"audit export --node {node} --jurisdiction EU --file twin.jsonl")
+    exports = [site.claviger(f"audit export --node {node} --jurisdiction EU").stdout for node in NODES]
+    (site.folder / "twin.jsonl").write_bytes(b"".join(exports))
     restored = json.loads(site.insist(f"{site.release()} --as-copy --yes --output json").stdout)
     assert (restored["backup"], restored["copy"]) == (second, True)
     site.expect_opens("orders")

@@ -58,6 +58,7 @@ struct PlanStepTests {
     @Test func `a lost node is replaced last`() {
         var facts = DisasterFacts.with {
             $0.lose("b", "c")
+            $0.nodes.append(.init("f", .member))
             $0.orders.replacements = ["b": "f", "unknown": "g"]
         }
         #expect(facts.plan.laterSteps == [.replaceNodes(["b": "f"])])

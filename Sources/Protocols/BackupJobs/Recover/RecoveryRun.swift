@@ -199,9 +199,14 @@ package final class RecoveryRun {
             // Beside rows that a source is going to replace, every write would look lost.
             guard !awaitsBase(placement, in: plan), picture.facts.exportsOfStrangers.isEmpty else { continue }
             // Without marks only the rehearsals could tell what is lost.
-            let changes =
-                picture.histories[placement].map { evidence.lostChanges(beside: $0, directory: picture.directoryTrail) }
-                ?? done.filter { $0.placement == placement }.compactMap { rehearsed[$0]?.lost }.last ?? []
+            let foreseen = done.filter { $0.placement == placement }.compactMap { rehearsed[$0]?.lost }.last ?? []
+            var changes = foreseen
+            if let history = picture.histories[placement] {
+                changes = evidence.lostChanges(beside: history, directory: picture.directoryTrail)
+                // A write that narrows counts as repeated once the placement has warned of it, and is still lost.
+                let listed = Set(changes.map(\.warning))
+                changes += foreseen.filter { $0.narrows && !listed.contains($0.warning) }
+            }
             lost += changes.map { RecoveryReport.Loss(placement: placement, change: $0) }
             if done.contains(.redo(placement)), !evidence.hasRecords {
                 caveats.append(

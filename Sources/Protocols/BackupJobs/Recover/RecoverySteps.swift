@@ -91,8 +91,10 @@ struct RecoverySteps {
             picture.histories[placement].map { evidence.lostChanges(beside: $0, directory: picture.directoryTrail) }
             ?? []
         let warnings = picture.facts.directoryWrites(lackedBy: placement).map { "warning: lost write: \($0.warning)" }
-        return StepResult(
-            details: ((changes.isEmpty ? [] : [LostChange.briefTable(changes)]) + warnings).joined(separator: "\n"))
+        let lines = (changes.isEmpty ? [] : [LostChange.briefTable(changes)]) + warnings
+        var result = StepResult(details: lines.joined(separator: "\n"))
+        result.lost = changes
+        return result
     }
 
     private func revoke(_ subject: String) async throws {
