@@ -53,6 +53,8 @@ package struct BackupManifest: Codable, Hashable, Sendable {
     private var marks: TrailText?
     /// The mark of the federation, if it was restored as a copy. In format 3 only.
     package var copy: UInt64?
+    /// The latest date of the placement's commands, if that is after `time`. In format 3 only.
+    package var clock: Int64?
 
     /// The last marks, and with them the backup's end. Nil below format 3.
     package var trail: Trail? {
@@ -66,6 +68,9 @@ package struct BackupManifest: Codable, Hashable, Sendable {
     package var featureLevel: UInt32 {
         format >= 3 ? FeatureLevel.markedHistories : format == 2 ? FeatureLevel.safeRestores : FeatureLevel.first
     }
+
+    /// Nothing that the placement has made, and the backup has, is dated later.
+    package var latestDate: Int64 { clock ?? time }
 
     /// The backup's name, as `20261225T221500123Z`. It says nothing of the order of backups.
     package var id: String { Self.id(at: time) }
@@ -104,6 +109,7 @@ package struct BackupManifest: Codable, Hashable, Sendable {
     private var fitsFormat: Bool {
         guard (format == 3) == (trail != nil), (marks == nil) == (trail == nil) else { return false }
         guard copy == nil || format == 3 && copy != 0 else { return false }
+        guard clock.map({ format == 3 && $0 > time && Milliseconds.isDate($0) }) ?? true else { return false }
         guard format >= 2 else {
             return generation == nil && federationChunks == nil && sharesLocation == nil && founding == nil
         }

@@ -99,13 +99,15 @@ package final class BackupService: Sendable {
             let runs = try await Self.offload(to: .walks, for: runtime) {
                 BackupRuns(of: image, issued: issued, bodies: contents.bodies)
             }
+            let escrows = issued.escrows.filter { epochs.map(\.keyCheckValue).contains($0.checkValue) }
+            let issuedAt = escrows.map(\.lastBackupAt).min() ?? 0
+            if manifest.format >= 3, issuedAt > manifest.time { manifest.clock = min(issuedAt, Milliseconds.latest) }
             let part = await federationPart(of: &manifest)
             var source = Source(
                 runtime: runtime, epoch: epochs[epochs.count - 1].number,
                 record: Self.record(of: image, epochs: epochs), resources: contents.resources,
                 listing: BackupListing(manifest, of: BackupPlaintexts(federation: part.plaintexts, runs: runs)))
-            let escrows = issued.escrows.filter { epochs.map(\.keyCheckValue).contains($0.checkValue) }
-            source.issuedAt = escrows.map(\.lastBackupAt).min() ?? 0
+            source.issuedAt = issuedAt
             source.summary = .backup(
                 .finished(
                     backup: manifest.id, keys: manifest.keys, location: location,

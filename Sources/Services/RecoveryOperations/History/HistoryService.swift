@@ -146,7 +146,7 @@ extension NodeCore {
         let effect = exchange(&call.record.effect, with: .restore(.sourceNoted(source.name.description)))
         defer { if effect != .empty { call.record.effect = effect } }
         guard runtime.view.ledger.source(source.name)?.digest != source.digest else { return source }
-        let note = HistoryCommand.noteBackup(source, custodians: manifest.custodians, time: manifest.time)
+        let note = HistoryCommand.noteBackup(source, custodians: manifest.custodians, time: manifest.latestDate)
         try await proposer.propose(.backup(.history(note)), idempotencyKey: [], call: &call)
         return source
     }

@@ -15,7 +15,7 @@ struct SimulatedBackup {
     let trail: Trail
     /// The last write before those that its items repeat. Nil for a backup.
     var logStart: TrailPlace?
-    /// Milliseconds since 1970.
+    /// Its manifest's `latestDate`.
     var date: Int64 = 0
 
     init(of view: KeyView, group: GroupID, in store: any NodeStore) throws {

@@ -3,6 +3,7 @@ import Cluster
 import KeyModel
 import KeyReplication
 import Raft
+import Storage
 
 /// Backups, and operators who take a placement through the production `RestoreStep`s by the rows of any holder.
 extension SimulatedFederation {
@@ -39,7 +40,8 @@ extension SimulatedFederation {
         else { return nil }
         do {
             var backup = try SimulatedBackup(of: wrapper.view, group: group, in: node.disk.store)
-            backup.date = node.clock.date(now)
+            let clock = try node.disk.store.table(of: group).value(for: [RowKey.Kind.clock.rawValue])
+            backup.date = max(node.clock.date(now), try clock.map(Counter.init(bytes:))?.value ?? 0)
             disaster.ancestries[group, default: [:]][backup.name] = ancestry(of: group, at: node)
             return backup
         } catch {
