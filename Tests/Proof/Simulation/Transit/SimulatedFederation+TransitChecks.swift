@@ -76,7 +76,7 @@ extension SimulatedFederation {
     private func allowDestruction(of key: Key, below end: Int, wait: Int64, askedAt: UInt64, in wraps: WrapHistory) {
         let fastest = machines.map(\.clock.rate).max() ?? 1000
         let earliest = askedAt + UInt64(wait) * SimulatedClock.millisecond * 1000 / fastest
-        for (place, version) in key.versions.enumerated() where place + 1 < end {
+        for (place, version) in key.versions.enumerated() where version.originalNumber.rawValue < end {
             checker.require(version.state.isEnding, "I51", "version \(version.number) of \(key.name) is not ending")
             guard wraps.versions[key.id]?[place].destructibleFrom == nil else { continue }
             wraps.versions[key.id]?[place].destructibleFrom = earliest
