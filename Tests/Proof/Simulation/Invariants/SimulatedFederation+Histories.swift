@@ -144,8 +144,9 @@ extension SimulatedFederation {
             wraps.wrap(wrapped.inner, under: wrapped.outer, wrapped.wrapping)
             guard known[place].isDestroyed, version.returned != nil else { continue }
             events.note(.versionReturned)
+            let isGone = known[place].isReceiptComplete && !known[place].isReceiptReopened
             checker.require(
-                !known[place].isReceiptComplete && [0, wrapped.inner].contains(known[place].key), "I33",
+                !isGone && [0, wrapped.inner].contains(known[place].key), "I33",
                 "version \(version.number) of \(key.name) is back after its receipt, or with other material")
             known[place] = WrapHistory.Version(version)
         }

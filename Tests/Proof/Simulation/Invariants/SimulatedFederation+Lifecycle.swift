@@ -151,6 +151,8 @@ extension SimulatedFederation {
             events.note(known.destructibleFrom == 0 ? .destroyedOnRequest : .destroyedAtDeadline)
             checker.require(now >= known.destructibleFrom ?? .max, "I34", "\(name) was destroyed before its deadline")
         }
+        known.isReceiptReopened =
+            !history.view.ledger.sources.isEmpty && history.view.receipt(for: version)?.goneFromBackups == nil
         if !known.isReceiptComplete {
             if plan.hasNonVoters { checkReceipt(of: version, named: name, key: known.key, in: group, history) }
             guard history.view.receipt(for: version)?.goneFromStores != nil else {

@@ -29,6 +29,8 @@ final class WrapHistory {
         var destructibleFrom: UInt64?
         var isDestroyed = false
         var isReceiptComplete = false
+        /// Whether the receipt waits while another history's source is on record. Such a source may open the version.
+        var isReceiptReopened = false
 
         /// A version as rows show it. Nothing is known of the material or the deadline that it had before.
         init(_ version: KeyVersion) {
