@@ -146,6 +146,9 @@ def _fates(scene: Scene, nodes: Sequence[str]) -> dict[str, Fate]:
 def _recover_in_haste(scene: Scene) -> None:
     """The operator runs the command once and gives it nothing. Applications use what works afterwards."""
     scene.operator.run()
+    # A mishap may have struck the only survivor.
+    if not scene.machines.reachable:
+        return
     groups = scene.world.ask("federation", "status")["groups"]
     led = [group["name"] for group in groups if group.get("leader") and group["name"] in scene.world.placements]
     write_some(scene, led, 3)
