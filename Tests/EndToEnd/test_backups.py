@@ -39,7 +39,8 @@ def bucket() -> Iterator[Bucket]:
 def copy_manifest(site: Site, backup: str, *, year: int, **changes: Any) -> str:
     """Stores a changed copy that is dated on the first day of the year. Only a node would see that it is not signed."""
     time = int((year - 1970) * 365 + (year - 1969) // 4) * 86_400_000
-    fields = {name: value for name, value in {**site.manifest(backup), "time": time, **changes}.items() if value != ""}
+    changed = {**site.manifest(backup), "time": time, "clock": "", **changes}
+    fields = {name: value for name, value in changed.items() if value != ""}
     signed = json.dumps(fields, sort_keys=True, separators=(",", ":")).encode() + b"\n00\n"
     name = f"{year}0101T000000000Z"
     (site.files / "manifests" / name).write_bytes(signed + hashlib.sha256(signed).hexdigest().encode() + b"\n")

@@ -158,8 +158,8 @@ package enum PlanWait: Hashable, Sendable {
             "enough voters of \(name ?? "the directory") run to elect a leader: if they do not, repair the network "
                 + "between their peer ports"
         case .joining(let node):
-            "\(node) is joining: if it does not, check that it reaches the other nodes' peer ports, and that every lost "
-                + "voter of the directory is started or replaced"
+            "\(node) is joining: if it does not, check that it reaches the other nodes' peer ports, and that every "
+                + "lost voter of the directory is started or replaced"
         case .restart(let node): "\(node) has stopped answering, as in a restart: if it stays away, see its log"
         case .voters(let name):
             "\(name) is getting its voters back, which a restore needs: if it does not, see 'claviger doctor'"

@@ -45,7 +45,8 @@ struct DiskSalvage {
     }
 
     private func run(for node: Node) async throws {
-        let (keeper, logger) = (node.controllers.remnants, node.logger)
+        let keeper = node.controllers.remnants
+        let logger = node.logger
         let parts: [SalvagedPart]
         var problems: [String] = []
         do {

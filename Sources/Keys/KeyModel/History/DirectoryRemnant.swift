@@ -83,7 +83,7 @@ extension DirectoryRemnant {
         package let root: MarkID?
         package let revocations: [Revocation]
         /// By placement: the writes of which it has yet to warn, as a redo takes them.
-        package private(set) var writes: [PlacementName: [LostWrite]] = [:]
+        package private(set) var warnings: [PlacementName: [LostWrite]] = [:]
         /// The placements that have not answered.
         package private(set) var unanswered: [PlacementName] = []
         package let allowsErasure: Bool
@@ -107,13 +107,13 @@ extension DirectoryRemnant {
                 for var write in remnant.writes where write.place.map(answer.lacking.contains) == true {
                     // The placement's own trail must not take a write of the directory for one of its dropped marks.
                     write.place?.number = .max
-                    writes[name, default: []].append(write)
+                    warnings[name, default: []].append(write)
                 }
             }
             let staysWarned = placements.allSatisfy {
                 answers[$0]?.isOpen == true && !serving.succession.awaited.contains($0)
             }
-            allowsErasure = revocations.isEmpty && writes.isEmpty && !placements.isEmpty && staysWarned
+            allowsErasure = revocations.isEmpty && warnings.isEmpty && !placements.isEmpty && staysWarned
         }
     }
 }

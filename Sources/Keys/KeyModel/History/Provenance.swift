@@ -39,6 +39,7 @@ package struct Ancestry: Hashable, Sendable {
         self.replacesAnother = replacesAnother
     }
 
+    /// An ancestor counts even if it was a copy, because an operator has named its backup.
     package func standing(of other: Provenance) -> Standing {
         if other.root == own || ancestors.contains(other.root) { return .kin }
         if other.isCopy { return .copy }

@@ -62,7 +62,7 @@ extension Claviger_V1_DirectoryRemnantStatus {
             root = verdict.root.map { "\($0)" } ?? ""
             revoked = verdict.revocations.map(\.subject)
             unanswered = verdict.unanswered.map(\.rawValue)
-            warnings = verdict.writes.sorted { $0.key < $1.key }.map { placement, writes in
+            warnings = verdict.warnings.sorted { $0.key < $1.key }.map { placement, writes in
                 var lacked = Warnings()
                 lacked.placement = placement.rawValue
                 lacked.writes = writes.map(\.message)

@@ -64,8 +64,8 @@ extension PlacementController {
             .internalError,
             "this node keeps a replica of \(kept.name) that the directory has forgotten, and takes no part in "
                 + "placement \(group.placement): have the directory adopt the replica, or set this disk aside and "
-                + "rejoin the node with an empty one. The disk may have the only copy of a key: before you erase any of "
-                + "it, salvage it at another node (clavigerd --salvage)")
+                + "rejoin the node with an empty one. The disk may have the only copy of a key, so salvage it at "
+                + "another node before you erase any of it")
     }
 
     /// A replica from before the node was fenced is kept for a recovery until another holder leads the placement.

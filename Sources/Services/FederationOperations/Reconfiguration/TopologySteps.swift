@@ -256,7 +256,7 @@ package struct TopologySteps: Sendable {
             if caller.abandoned.contains(node.name) {
                 let text =
                     "abandon node \(node.name): its disk may still hold keys, so destroy it. After a recovery it may "
-                    + "have the only copy of one, so salvage it at another node first (clavigerd --salvage)"
+                    + "have the only copy of one, so salvage it at another node first"
                 add(.wipe, text, .propose(.abandonNode(number: node.number)))
                 if !removals.contains("abandon node \(node.name)") { removals.append("abandon node \(node.name)") }
             } else {

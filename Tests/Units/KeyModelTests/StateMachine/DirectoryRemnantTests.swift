@@ -91,7 +91,7 @@ struct DirectoryRemnantTests {
         var history = KnownHistory()
         let lacking = try verdict(
             on: lost, in: serving, .init(about: places, ofDirectory: root, by: history, isOpen: true))
-        let write = try #require(lacking.writes[eu]?.first)
+        let write = try #require(lacking.warnings[eu]?.first)
         #expect(write.warning.hasSuffix("policy watch of the federation was deleted, by spiffe://d/ann"))
         #expect(write.place?.number == .max && !lacking.allowsErasure)
 
@@ -99,7 +99,7 @@ struct DirectoryRemnantTests {
         for isOpen in [false, true] {
             let answer = DirectoryRemnant.Answer(about: places, ofDirectory: root, by: history, isOpen: isOpen)
             let warned = try verdict(on: lost, in: serving, answer)
-            #expect(warned.writes.isEmpty && warned.allowsErasure == isOpen)
+            #expect(warned.warnings.isEmpty && warned.allowsErasure == isOpen)
         }
     }
 
