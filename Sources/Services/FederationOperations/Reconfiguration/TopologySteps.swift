@@ -254,9 +254,7 @@ package struct TopologySteps: Sendable {
     private mutating func awaitWipes(of group: DirectoryGroup, staying: [UInt16]) {
         for node in state.nodes where group.involves(node.number) && !staying.contains(node.number) {
             if caller.abandoned.contains(node.name) {
-                let text =
-                    "abandon node \(node.name): its disk may still hold keys, so destroy it. After a recovery it may "
-                    + "have the only copy of one, so salvage it at another node first"
+                let text = "abandon node \(node.name): its disk may still hold keys, so destroy it"
                 add(.wipe, text, .propose(.abandonNode(number: node.number)))
                 if !removals.contains("abandon node \(node.name)") { removals.append("abandon node \(node.name)") }
             } else {
