@@ -106,6 +106,22 @@ def start_federation(programs, request) -> Callable[[Path], Federation]:
 
 
 @pytest.fixture
+def start_at_released_level(programs, request) -> Callable[[Path], Federation]:
+    """As `start_federation`, but today's nodes run at the feature level of 0.3, so that any of them can go back."""
+    from releases import released
+
+    def start_and_upgrade(topology: Path) -> Federation:
+        federation = start(released("0.3"), topology, request)
+        nodes = list(federation.states())
+        federation.kill(*nodes)
+        federation.programs = programs
+        federation.start(*nodes)
+        return federation
+
+    return start_and_upgrade
+
+
+@pytest.fixture
 def federation(start_federation) -> Federation:
     """The nodes of topology/three.yaml, for this test alone."""
     return start_federation(ROOT / "topology/three.yaml")

@@ -18,26 +18,15 @@ from disasters import (
     recover,
     start_with_learners,
 )
-from releases import released
 
+from disaster_driver.recovery_run import WAITS
 from local_federation import wait_for
 
 
 @pytest.fixture
-def unmarked(new_federation, programs, tmp_path):
-    """Today's nodes at the feature level of 0.3, where nothing can merge a remnant."""
-
-    def start(topology):
-        federation = new_federation()
-        federation.programs = released("0.3")
-        federation.up(topology)
-        return federation
-
-    six = start_with_learners(start, tmp_path, US)
-    six.kill(WEST, CENTRAL, NORTH, *LEARNERS)
-    six.programs = programs
-    six.start(WEST, CENTRAL, NORTH, *LEARNERS)
-    return six
+def unmarked(start_at_released_level, tmp_path):
+    """At the feature level of 0.3 nothing can merge a remnant."""
+    return start_with_learners(start_at_released_level, tmp_path, US)
 
 
 def divide(six):
@@ -77,6 +66,11 @@ def test_a_later_history_is_merged(six):
     old, late = divide(six)
     launch(six, WEST, CENTRAL)
 
+    # The other recovery has cut the log of the directory, so its disks cannot show that they took no access away.
+    waiting = six.claviger("recover", "--yes", check=False)
+    assert waiting.code == WAITS and "cannot list" in waiting.stderr
+    for placement in ("eu", "us"):
+        insist(six, "placement", "open", placement)
     six.claviger("recover", "--yes")
 
     assert insist(six, "decrypt", stdin=late).stdout == b"late"

@@ -6,10 +6,16 @@ import pytest
 from disasters import CENTRAL, KEY, NORTH, WEST, at, create_key, insist, start_with_spare
 from releases import released
 
-from local_federation import Federation, wait_for
+from local_federation import ROOT, Federation, wait_for
 
 # The release of one node; None stands for the programs under test.
 RELEASES = pytest.mark.parametrize("release", [None, "0.3"])
+
+
+@pytest.fixture
+def start(start_federation, start_at_released_level, release):
+    """A node of a release cannot run at today's feature level."""
+    return start_at_released_level if release else start_federation
 
 
 def with_other_port(federation: Federation, text: str, node: str) -> str:
@@ -38,7 +44,8 @@ def await_registration(federation: Federation, node: str) -> None:
 
 
 @RELEASES
-def test_a_node_that_has_missed_the_moves_of_all_others_is_told_where_they_are(federation, release):
+def test_a_node_that_has_missed_the_moves_of_all_others_is_told_where_they_are(start, release):
+    federation = start(ROOT / "topology/three.yaml")
     create_key(federation)
     original = text = (federation.folder / "topology.yaml").read_text(encoding="utf-8")
     federation.kill(NORTH)
@@ -56,10 +63,8 @@ def test_a_node_that_has_missed_the_moves_of_all_others_is_told_where_they_are(f
 
 
 @RELEASES
-def test_two_voters_that_move_at_once_find_each_other_through_a_node_without_a_vote(
-    start_federation, tmp_path, release
-):
-    federation = start_with_spare(start_federation, tmp_path)
+def test_two_voters_that_move_at_once_find_each_other_through_a_node_without_a_vote(start, tmp_path, release):
+    federation = start_with_spare(start, tmp_path)
     original = (federation.folder / "topology.yaml").read_text(encoding="utf-8")
     federation.kill(WEST, CENTRAL, NORTH)
 
