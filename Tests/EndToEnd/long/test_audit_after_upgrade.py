@@ -4,12 +4,13 @@ import json
 from contextlib import closing
 
 import pytest
+from disasters import insist
 from grpc_calls import Connection, search
 from health_probes import probe
 from raw_grpc import encrypt_request, proto_field
 from releases import released, since
 
-from local_federation import Federation, Programs, wait_for
+from local_federation import ROOT, Federation, Programs, wait_for
 
 NODE = "eu-west"
 TRACE = "00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01"
@@ -92,3 +93,21 @@ def test_a_former_release_exports_and_verifies_records_with_a_trace_or_a_mark(
     assert '"door":"native @' in by_old.read_text() and '"redo":"harmless"' in by_new.read_text()
     for program, export in [(old, by_old), ("claviger", by_old), ("claviger", by_new)]:
         federation.run(program, "audit", "verify", "--file", str(export), "--keys", str(keys), "--heads", str(heads))
+
+
+def test_records_have_no_mark_until_the_feature_level_is_raised(start_at_released_level, tmp_path, version):
+    federation, old = start_at_released_level(ROOT / "topology/three.yaml"), str(released(version).folder / "claviger")
+    federation.allow(placement="eu", tenant="acme", actions=["manage"])
+    insist(federation, "key", "create", "eu/acme/k")
+    federation.claviger("key", "disable", "eu/acme/k")
+    heads, keys, export = (tmp_path / name for name in ("heads.json", "keys.json", "new.jsonl"))
+
+    def doors() -> set[str]:
+        found = federation.run(old, "audit", "search", "eu", "--action", "disableKey", "--format", "json")
+        return {json.loads(line)["door"] for line in found.text.splitlines()}
+
+    assert wait_for("a holder has recorded the change", doors) == {"native"}
+    heads.write_bytes(federation.claviger("audit", "heads", "eu", "--fresh").stdout)
+    keys.write_bytes(federation.claviger("audit", "keys", "eu").stdout)
+    federation.claviger("audit", "export", "eu", "--jurisdiction", "EU", "--file", str(export))
+    federation.run(old, "audit", "verify", "--file", str(export), "--keys", str(keys), "--heads", str(heads))

@@ -1,5 +1,6 @@
 """Decides which differences break a promise, and which entries of the list of known ones are out of date."""
 
+import re
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
 from enum import StrEnum
@@ -48,6 +49,14 @@ class Phrase(Change):
     def explains(self, found: Difference) -> bool:
         is_text = found.place == self.place and isinstance(found.old, str)
         return is_text and found.old.replace(self.old, self.new) == found.new
+
+
+class Shape(Change):
+    """The value at a place has changed from exactly this to a text that the regular expression matches whole."""
+
+    def explains(self, found: Difference) -> bool:
+        is_text = found.place == self.place and isinstance(found.new, str)
+        return is_text and is_same(found.old, self.old) and re.fullmatch(self.new, found.new) is not None
 
 
 @dataclass(frozen=True)

@@ -1,10 +1,11 @@
 """The differences from a release that later releases have shipped, and that therefore stay.
 
-Each is also in docs/guides/upgrading.md. A difference from the newest release breaks its promise: mend the program.
+Each is also in docs/guides/upgrading.md. A difference from the newest release breaks its promise, unless it only
+begins when an operator raises the feature level: mend the program.
 """
 
 from promises.comparison import ABSENT, COLUMNS, EXIT_CODE
-from promises.judgement import Change, Known, Phrase, Upgraded
+from promises.judgement import Change, Known, Phrase, Shape, Upgraded
 from promises.stage import TRACEPARENT
 
 # The nodes cause the difference, so a release's own command line shows it too.
@@ -170,6 +171,7 @@ RELEASED_IN_0_3 = [
 ]
 
 LEVELS = (".featureLevel", ".formerLevel", ".nodes[].featureLevel")
+MARKED_DOOR = r"native @[0-9a-f]{32}:[0-9a-f]{32}\.\d+\.\d+ disable [0-9a-f]{32}"
 
 # These follow from a new feature level, so they are the only differences that the newest release may have.
 FEATURE_LEVEL_6 = [
@@ -213,6 +215,23 @@ FEATURE_LEVEL_6 = [
             Change("[].generation", 0, None),
             *(Change(place, "<number>", None) for place in ("[].term", "[].index")),
         ],
+        OLD_COMMAND_LINE,
+    ),
+    *(
+        Known(
+            "A record stores its mark behind the door, as it does its trace, and a release prints both as one.",
+            [release],
+            ["audit search eu --node west --action disableKey"],
+            [Shape("[].door", "native", door)],
+            OLD_COMMAND_LINE,
+        )
+        for release, door in [("0.2", f"{MARKED_DOOR}( {TRACEPARENT})?"), ("0.3", MARKED_DOOR)]
+    ),
+    Known(
+        "The command line of 0.3 refuses a later program's export in which a record has the fields of a mark.",
+        ["0.3"],
+        ["audit verify --file colleague.jsonl"],
+        [Change(EXIT_CODE, 0, 1)],
         OLD_COMMAND_LINE,
     ),
 ]
