@@ -8,6 +8,7 @@ import json
 import os
 import random
 import ssl
+import subprocess
 import threading
 from collections import Counter
 from concurrent.futures import ThreadPoolExecutor
@@ -23,10 +24,12 @@ from kubernetes_demo.api_server import APIServer, kms_provider, write_encryption
 from kubernetes_demo.etcd import Etcd
 from kubernetes_demo.evidence import PluginLog
 from kubernetes_demo.exchange import TIMEOUT_SECONDS, RequestError
-from local_federation import ROOT, Federation, wait_for
+from local_federation import ROOT, Federation, Result, wait_for
 
 KEY = "eu/acme/kubernetes"
 OBJECTS = int(os.environ.get("CLUSTER_OBJECTS", "10000"))
+# A rewrite asks the API server for each object, so on a busy machine it outlasts the limit of other commands.
+REWRITE_SECONDS = 360 + OBJECTS // 10
 RESOURCES = ("secrets", "configmaps")
 WIDGETS = "/apis/example.com/v1/namespaces/odd/widgets"
 IDENTITY = {"identity": {}}
@@ -133,7 +136,16 @@ class Cluster:
 
     def rewrite(self, *options, kubeconfig=None):
         source = ["--kubeconfig", str(kubeconfig or self.api.kubeconfig)]
-        return self.federation.claviger("kubernetes", "rewrite", KEY, *source, "--rate", "1000", *options, check=False)
+        ended = subprocess.run(
+            ["claviger", "kubernetes", "rewrite", KEY, *source, "--rate", "1000", *options],
+            cwd=self.federation.folder,
+            env=self.federation.programs.environment(),
+            input=b"",
+            capture_output=True,
+            timeout=REWRITE_SECONDS,
+            check=False,
+        )
+        return Result(code=ended.returncode, stdout=ended.stdout, stderr=ended.stderr.decode(errors="replace"))
 
     def destroy_first(self):
         version = [KEY, "--version", "1", "--even-if-used"]

@@ -1,6 +1,6 @@
 """Two federations: the shop publishes keys, and the bank subscribes to them."""
 
-from promises.script.scenery import allow, approve, federation, policy, topology
+from promises.script.scenery import ONE_REGION, allow, approve, federation, policy, topology
 from promises.steps import Story, as_data, as_json, as_text, both, fails, prepare, refused, wait, write
 
 BANK = "--dir bank"
@@ -13,6 +13,10 @@ def found_bank(stage):
 
 def is_confirmed(publications):
     return all(publication["confirmedVersions"] for publication in publications)
+
+
+def is_revoked(subscriptions):
+    return all(subscription["state"] == "revoked" for subscription in subscriptions)
 
 
 THIRD = [
@@ -47,10 +51,14 @@ THIRD = [
     wait("publication list eu", is_confirmed),
     both("publication list eu"),
     both(f"subscription list dr {BANK}"),
+    # A bank that runs would report its wipe at its next pull, and leave nothing to attest.
+    prepare(f"local kill {' '.join(ONE_REGION)} {BANK}"),
     both("publication revoke eu/acme/{form} --partner bank"),
     refused("partner attest-wipe eu bank", "approvalRequired"),
     *approve(),
     as_json("partner attest-wipe eu bank"),
+    prepare(f"local start {' '.join(ONE_REGION)} {BANK}"),
+    wait(f"subscription list dr {BANK}", is_revoked),
     both(f"subscription remove dr/shop/{{form}} --even-if-used {BANK}"),
     as_json("partner remove eu bank"),
     refused("partner remove eu bank", "keyNotFound"),
