@@ -100,6 +100,7 @@ struct RollingRestartTests {
                 // Every holder has the row of a change, once for each entry that one attempt of the call proposed.
                 for var record in entries.map(\.record) where !record.requestID.hasPrefix("#") && record.node == name {
                     record.change = nil
+                    record.mark = nil
                     guard record.action != AuditDetail.action, attempts.insert(record).inserted else { continue }
                     runs[record.requestID, default: []].append(
                         "\(record.action) at \(name): \(record.outcome.rawValue)")
