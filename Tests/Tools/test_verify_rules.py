@@ -25,7 +25,9 @@ def parts(letters):
     ("queue", "running", "started"),
     [
         ("wwwwwwcca", "", "wwwwwc"),
-        ("llllww", "", "lllww"),
+        ("wwlllc", "", "llc"),
+        ("ww", "l", ""),
+        ("l", "w", ""),
         ("ccca", "w", "cc"),
         ("a", "c", ""),
         ("aa", "", "a"),

@@ -8,7 +8,6 @@ from verify.part import Pace, Part
 
 # A part that has never run is taken to be of middle length.
 _UNKNOWN_SECONDS = 60
-_MOST_LOADED = 3
 
 
 @dataclass(frozen=True)
@@ -33,12 +32,14 @@ def next_to_start(queue: Sequence[Part], running: Sequence[Part], capacity: Capa
     paces = Counter(part.pace for part in running)
     if paces[Pace.ALONE]:
         return None
-    waiting = paces[Pace.WAITING] + paces[Pace.LOADED]
+    # A load keeps its rate whatever the machine can do, so its calls would pile up unless it had a core.
+    # Loads come first, because they leave time for the parts that compute.
+    has_loads = paces[Pace.LOADED] > 0 or any(part.pace is Pace.LOADED for part in queue)
     has_more_waiting = any(part.pace in (Pace.WAITING, Pace.LOADED) for part in queue)
     most_computing = max(1, capacity.cores // 2) if has_more_waiting else capacity.cores
     has_room = {
-        Pace.WAITING: waiting < capacity.jobs,
-        Pace.LOADED: waiting < capacity.jobs and paces[Pace.LOADED] < _MOST_LOADED,
+        Pace.WAITING: not has_loads and paces[Pace.WAITING] < capacity.jobs,
+        Pace.LOADED: not paces[Pace.WAITING] and paces[Pace.LOADED] < min(capacity.cores, capacity.jobs),
         Pace.COMPUTING: paces[Pace.COMPUTING] < most_computing,
         Pace.ALONE: not running,
     }
@@ -50,9 +51,11 @@ def next_to_start(queue: Sequence[Part], running: Sequence[Part], capacity: Capa
 def estimated_seconds(parts: Sequence[Part], costs: Mapping[str, Cost], capacity: Capacity) -> float:
     alone = sum(costs[part.name].seconds for part in parts if part.pace is Pace.ALONE)
     together = [costs[part.name] for part in parts if part.pace is not Pace.ALONE]
-    waiting = [costs[part.name] for part in parts if part.pace in (Pace.WAITING, Pace.LOADED)]
+    waiting = [costs[part.name] for part in parts if part.pace is Pace.WAITING]
+    loaded = sum(costs[part.name].seconds for part in parts if part.pace is Pace.LOADED)
+    loaded /= min(capacity.cores, capacity.jobs)
     return alone + max(
         sum(cost.cpu_seconds for cost in together) / capacity.cores,
-        sum(cost.seconds for cost in waiting) / capacity.jobs,
-        max((cost.seconds for cost in waiting), default=0),
+        loaded + sum(cost.seconds for cost in waiting) / capacity.jobs,
+        loaded + max((cost.seconds for cost in waiting), default=0),
     )

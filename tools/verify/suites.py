@@ -3,6 +3,7 @@
 import ast
 import re
 from collections.abc import Iterator
+from dataclasses import replace
 from functools import lru_cache, partial
 from pathlib import Path
 
@@ -56,7 +57,9 @@ def _swift_part(
     names = stages.stages_of_target(target)
     pace = Pace.COMPUTING if target in stages.COMPUTING else Pace.WAITING
     check = partial(tests.swift_tests, stages=names, selected=selected)
-    return Part(name, check, pace, needs=_NEEDS[names[0]], modules=modules, declared=own)
+    part = Part(name, check, pace, needs=_NEEDS[names[0]], modules=modules, declared=own)
+    # Such a part gets only the time that the others leave, so its limit must outlast all of them.
+    return replace(part, limit_minutes=240) if pace is Pace.COMPUTING else part
 
 
 def _swift_target(target: str) -> tuple[Part, tuple[str, ...]]:
