@@ -58,7 +58,8 @@ extension SimulatedFederation {
         guard let trail = view?.history.trail ?? node.directory.state.cluster?.trail,
             view?.placement?.stage != .loading, view?.placement?.stage != .discarding
         else { return nil }
-        let keys = (view?.image().keys ?? []).map { key in
+        // No source has a partner's key, and every history wipes its copy by itself once the lease has lapsed.
+        let keys = (view?.image().keys ?? []).filter { $0.origin == nil }.map { key in
             (key.id, ["\(key.name) \(key.isEnabled) \(key.primary)"] + key.versions.map { "\($0.state)" })
         }
         return TrailSample(
@@ -92,8 +93,8 @@ extension SimulatedFederation {
         return ancestry(of: group, at: node).union(tail.map(\.position))
     }
 
-    /// I94: a trail contains the end of another copy exactly if its rows come from that entry. No key changes without
-    /// moving the end.
+    /// I94: a trail contains the end of another copy exactly if its rows come from that entry. No key of the
+    /// placement's own changes without moving the end.
     private func compare(_ sample: TrailSample, _ other: TrailSample, of group: GroupID) {
         guard let end = other.end else { return }
         let answer = sample.trail.contains(other.trail.end)
