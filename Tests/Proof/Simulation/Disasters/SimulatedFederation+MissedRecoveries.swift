@@ -62,9 +62,11 @@ extension SimulatedFederation {
     /// I89: a holder that a recovery leaves out is fenced, whether or not the survivor's log knows it.
     func checkAbsentHoldersAreFenced(of row: DirectoryGroup, in state: DirectoryState) {
         for node in nodes where node.isGivenUp && node.lastPosition(of: GroupID(row.id)) != .zero {
+            // A later entry of the same batch may have offered the fenced disk its next incarnation already.
+            let entry = state.node(UInt16(node.number))
+            let isFenced = entry.map { $0.storeID != node.storeID || $0.incarnation > node.incarnation } ?? true
             checker.require(
-                !row.holderNodes.contains(UInt16(node.number))
-                    || state.node(UInt16(node.number))?.storeID != node.storeID,
+                isFenced || !row.holderNodes.contains(UInt16(node.number)),
                 "I89", "group \(row.id) goes on without \(node.name), which is not fenced")
         }
     }
