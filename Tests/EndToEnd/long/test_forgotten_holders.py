@@ -21,7 +21,6 @@ from disasters import (
     replace_disk,
 )
 
-from disaster_driver.recovery_run import WAITS
 from local_federation import wait_for
 
 
@@ -92,11 +91,6 @@ def test_a_forgotten_replica_is_restored_into_a_new_placement_with_its_name(fede
     add_placement(federation, "pay")
 
     wait_for("the replica is a remnant", lambda: list(data_of(federation, NORTH).glob("remnants/pay/*/manifest")))
-    # The forgotten history has a recovery, which has cut the log of the directory.
-    waiting = federation.claviger("recover", "--yes", check=False)
-    assert waiting.code == WAITS and "cannot list" in waiting.stderr
-    for placement in ("eu", "pay"):
-        insist(federation, "placement", "open", placement)
     federation.claviger("recover", "--yes")
     assert "card" in insist(federation, "key", "list", "pay/acme", *at(federation, NORTH)).text
 

@@ -19,7 +19,6 @@ from disasters import (
     start_with_learners,
 )
 
-from disaster_driver.recovery_run import WAITS
 from local_federation import wait_for
 
 
@@ -66,11 +65,6 @@ def test_a_later_history_is_merged(six):
     old, late = divide(six)
     launch(six, WEST, CENTRAL)
 
-    # The other recovery has cut the log of the directory, so its disks cannot show that they took no access away.
-    waiting = six.claviger("recover", "--yes", check=False)
-    assert waiting.code == WAITS and "cannot list" in waiting.stderr
-    for placement in ("eu", "us"):
-        insist(six, "placement", "open", placement)
     six.claviger("recover", "--yes")
 
     assert insist(six, "decrypt", stdin=late).stdout == b"late"

@@ -31,7 +31,8 @@ package struct DirectoryRemnant: Hashable, Sendable {
         }
         // One warning stands for all writes that cannot be listed. It counts only if the last of them is lost.
         let listed = Array(logged.suffix(Self.maximumWrites - 1))
-        let unlisted = (logged.dropLast(listed.count).last?.place ?? logStart).map { place in
+        let lastBeforeLog = logged.isEmpty && logStart != nil ? record.lastNarrowing : logStart
+        let unlisted = (logged.dropLast(listed.count).last?.place ?? lastBeforeLog).map { place in
             LostWrite(
                 at: place,
                 warning: "a disk had lost writes of the directory before \(ApprovalGate.date(record.clock)) that it "

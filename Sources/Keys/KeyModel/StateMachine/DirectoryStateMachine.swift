@@ -30,6 +30,9 @@ package enum DirectoryStateMachine {
             if var record = table.cluster(), record.featureLevel >= FeatureLevel.markedHistories {
                 record.noteWrite(by: command.header, at: position)
                 if case .unrevoke(let subject) = command.body { record.noteLift(of: subject) }
+                if Redo(of: command.body).narrows || record.lastNarrowing == nil {
+                    record.lastNarrowing = record.trail.end
+                }
                 table.setCluster(record)
             }
             return outcome

@@ -70,6 +70,8 @@ package struct ClusterRecord: Hashable, Sendable {
     package var succession = Succession()
     /// The latest of each subject, oldest first.
     package var lifts: [Lift] = []
+    /// The last write that narrows. At first it is the trail's first write, which stands for those without a place.
+    package var lastNarrowing: TrailPlace?
 
     package init(
         cluster: [UInt8], operators: [String], nextGroup: UInt64 = 2, clock: Int64,

@@ -105,6 +105,7 @@ extension ClusterRecord: StoredRow {
         if proto.hasTrailHead { trailHead = try TrailHead(proto.trailHead) }
         succession = try Succession(proto.succession)
         lifts = try proto.lifts.map(Lift.init)
+        if proto.hasLastNarrowing { lastNarrowing = try TrailPlace(proto.lastNarrowing) }
     }
 
     package var proto: ProtoClusterRow {
@@ -124,6 +125,7 @@ extension ClusterRecord: StoredRow {
         if let trailHead { row.trailHead = trailHead.proto }
         if succession != Succession() { row.succession = succession.proto }
         row.lifts = lifts.map(\.proto)
+        if let lastNarrowing { row.lastNarrowing = lastNarrowing.proto }
         // The first level is not written: programs that know no other read these rows too.
         if featureLevel != FeatureLevel.first { row.featureLevel = featureLevel }
         return row

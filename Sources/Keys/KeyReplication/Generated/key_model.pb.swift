@@ -3429,6 +3429,15 @@ package nonisolated struct ProtoClusterRow: @unchecked Sendable {
     set {_uniqueStorage()._lifts = newValue}
   }
 
+  package var lastNarrowing: ProtoTrailPlaceRow {
+    get {_storage._lastNarrowing ?? ProtoTrailPlaceRow()}
+    set {_uniqueStorage()._lastNarrowing = newValue}
+  }
+  /// Returns true if `lastNarrowing` has been explicitly set.
+  package var hasLastNarrowing: Bool {_storage._lastNarrowing != nil}
+  /// Clears the value of `lastNarrowing`. Subsequent reads from it will return its default value.
+  package mutating func clearLastNarrowing() {_uniqueStorage()._lastNarrowing = nil}
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -9751,7 +9760,7 @@ nonisolated extension ProtoRevocationRow: SwiftProtobuf.Message, SwiftProtobuf._
 
 nonisolated extension ProtoClusterRow: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".ClusterRow"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}cluster\0\u{1}operators\0\u{3}next_group\0\u{1}clock\0\u{3}feature_level\0\u{1}voters\0\u{2}\"revocations\0\u{1}lineage\0\u{3}lost_stores\0\u{3}restoring_policies\0\u{3}first_lineage\0\u{1}recoveries\0\u{4}\u{5}earlier_marks\0\u{3}trail_head\0\u{1}succession\0\u{1}lifts\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}cluster\0\u{1}operators\0\u{3}next_group\0\u{1}clock\0\u{3}feature_level\0\u{1}voters\0\u{2}\"revocations\0\u{1}lineage\0\u{3}lost_stores\0\u{3}restoring_policies\0\u{3}first_lineage\0\u{1}recoveries\0\u{4}\u{5}earlier_marks\0\u{3}trail_head\0\u{1}succession\0\u{1}lifts\0\u{3}last_narrowing\0")
 
   fileprivate class _StorageClass {
     var _cluster: Data = Data()
@@ -9770,6 +9779,7 @@ nonisolated extension ProtoClusterRow: SwiftProtobuf.Message, SwiftProtobuf._Mes
     var _trailHead: ProtoMarkRow? = nil
     var _succession: ProtoSuccessionRow? = nil
     var _lifts: [ProtoLiftRow] = []
+    var _lastNarrowing: ProtoTrailPlaceRow? = nil
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -9796,6 +9806,7 @@ nonisolated extension ProtoClusterRow: SwiftProtobuf.Message, SwiftProtobuf._Mes
       _trailHead = source._trailHead
       _succession = source._succession
       _lifts = source._lifts
+      _lastNarrowing = source._lastNarrowing
     }
   }
 
@@ -9830,6 +9841,7 @@ nonisolated extension ProtoClusterRow: SwiftProtobuf.Message, SwiftProtobuf._Mes
         case 51: try { try decoder.decodeSingularMessageField(value: &_storage._trailHead) }()
         case 52: try { try decoder.decodeSingularMessageField(value: &_storage._succession) }()
         case 53: try { try decoder.decodeRepeatedMessageField(value: &_storage._lifts) }()
+        case 54: try { try decoder.decodeSingularMessageField(value: &_storage._lastNarrowing) }()
         default: break
         }
       }
@@ -9890,6 +9902,9 @@ nonisolated extension ProtoClusterRow: SwiftProtobuf.Message, SwiftProtobuf._Mes
       if !_storage._lifts.isEmpty {
         try visitor.visitRepeatedMessageField(value: _storage._lifts, fieldNumber: 53)
       }
+      try { if let v = _storage._lastNarrowing {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 54)
+      } }()
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -9915,6 +9930,7 @@ nonisolated extension ProtoClusterRow: SwiftProtobuf.Message, SwiftProtobuf._Mes
         if _storage._trailHead != rhs_storage._trailHead {return false}
         if _storage._succession != rhs_storage._succession {return false}
         if _storage._lifts != rhs_storage._lifts {return false}
+        if _storage._lastNarrowing != rhs_storage._lastNarrowing {return false}
         return true
       }
       if !storagesAreEqual {return false}

@@ -59,9 +59,10 @@ enum KeyDecoders {
                 _ = DirectoryStateMachine.apply(command, at: (3, 100), to: &table)
                 var once = table
                 _ = DirectoryStateMachine.apply(command, at: (3, 101), to: &table)
-                // A repetition is acknowledged too, so the end of the trail and the place of a lift move on to it.
+                // A repetition is acknowledged too, so the places that the trail gives to the write move on to it.
                 if var record = once.cluster(), let later = table.cluster() {
                     record.trailHead = later.trailHead
+                    record.lastNarrowing = later.lastNarrowing
                     if record.lifts.map(\.subject) == later.lifts.map(\.subject) { record.lifts = later.lifts }
                     once.setCluster(record)
                 }

@@ -115,4 +115,18 @@ struct DirectoryRemnantTests {
         #expect(try compacted.lostPlaces(beside: History().recovered().record.trail).count == 1)
         #expect(try compacted.lostPlaces(beside: lost.recovered().record.trail) == [])
     }
+
+    @Test func `a history without its log warns only if it took access away after the parting`() throws {
+        let common = History().writing(deletion, term: 1)
+        let serving = try common.recovered().record.trail
+        let harmless = DirectoryCommand.Body.abandonNode(number: 8)
+        func lostPlaces(of lost: History) throws -> [TrailPlace] {
+            try DirectoryRemnant(of: lost.record, log: [], logStart: lost.record.trail.end).lostPlaces(beside: serving)
+        }
+
+        #expect(try lostPlaces(of: common.writing(harmless, term: 5)) == [])
+
+        let narrowed = common.writing(deletion, term: 5)
+        #expect(try lostPlaces(of: narrowed.writing(harmless, term: 6)) == [narrowed.record.trail.end])
+    }
 }
