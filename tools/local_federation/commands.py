@@ -12,6 +12,9 @@ from pathlib import Path
 from local_federation.errors import RunError
 from local_federation.waiting import PATIENCE_SECONDS
 
+# The command's own time limit comes first, because its message names the cause.
+COMMAND_SECONDS = 2 * PATIENCE_SECONDS
+
 
 @dataclass(frozen=True)
 class Result:
@@ -27,9 +30,15 @@ class Result:
 
 
 def run_command(
-    command: Sequence[str], *, folder: Path, environment: Mapping[str, str], stdin: bytes, check: bool
+    command: Sequence[str],
+    *,
+    folder: Path,
+    environment: Mapping[str, str],
+    stdin: bytes,
+    check: bool,
+    seconds: float = COMMAND_SECONDS,
 ) -> Result:
-    """Runs the command in `folder`. With `check`, an exit code other than 0 is an error."""
+    """Runs the command in `folder` for at most `seconds`. With `check`, an exit code other than 0 is an error."""
     pipe = subprocess.PIPE
     try:
         process = subprocess.Popen(
@@ -39,8 +48,7 @@ def run_command(
         raise RunError(f"{command[0]} cannot be started: {error.strerror}. Install it, or put it on PATH.") from error
     with process:
         try:
-            # The command's own time limit comes first, because its message names the cause.
-            stdout, stderr = process.communicate(stdin, timeout=2 * PATIENCE_SECONDS)
+            stdout, stderr = process.communicate(stdin, timeout=seconds)
         except subprocess.TimeoutExpired as error:
             raise RunError(f"`{shlex.join(command)}` hangs. Look for the cause in the logs.") from error
         finally:

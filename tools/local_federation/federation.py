@@ -9,7 +9,7 @@ from contextlib import ExitStack
 from pathlib import Path
 from typing import Any, Self
 
-from local_federation.commands import Result, run_command
+from local_federation.commands import COMMAND_SECONDS, Result, run_command
 from local_federation.nodes import kill_nodes
 from local_federation.plugin import Plugin
 from local_federation.ports import HOST, Ports
@@ -61,10 +61,12 @@ class Federation:
     def operator(self) -> str:
         return f"spiffe://{self.trust_domain}/operator/admin"
 
-    def run(self, *command: str, stdin: bytes = b"", check: bool = True) -> Result:
+    def run(self, *command: str, stdin: bytes = b"", check: bool = True, seconds: float = COMMAND_SECONDS) -> Result:
         """Runs any command in the folder, with the programs under test first on PATH."""
         environment = self.programs.environment()
-        return run_command(command, folder=self.folder, environment=environment, stdin=stdin, check=check)
+        return run_command(
+            command, folder=self.folder, environment=environment, stdin=stdin, check=check, seconds=seconds
+        )
 
     def claviger(self, *arguments: str, stdin: bytes = b"", check: bool = True) -> Result:
         return self.run("claviger", *arguments, stdin=stdin, check=check)

@@ -8,7 +8,6 @@ import json
 import os
 import random
 import ssl
-import subprocess
 import threading
 from collections import Counter
 from concurrent.futures import ThreadPoolExecutor
@@ -24,7 +23,7 @@ from kubernetes_demo.api_server import APIServer, kms_provider, write_encryption
 from kubernetes_demo.etcd import Etcd
 from kubernetes_demo.evidence import PluginLog
 from kubernetes_demo.exchange import TIMEOUT_SECONDS, RequestError
-from local_federation import ROOT, Federation, Result, wait_for
+from local_federation import ROOT, Federation, wait_for
 
 KEY = "eu/acme/kubernetes"
 OBJECTS = int(os.environ.get("CLUSTER_OBJECTS", "10000"))
@@ -136,16 +135,8 @@ class Cluster:
 
     def rewrite(self, *options, kubeconfig=None):
         source = ["--kubeconfig", str(kubeconfig or self.api.kubeconfig)]
-        ended = subprocess.run(
-            ["claviger", "kubernetes", "rewrite", KEY, *source, "--rate", "1000", *options],
-            cwd=self.federation.folder,
-            env=self.federation.programs.environment(),
-            input=b"",
-            capture_output=True,
-            timeout=REWRITE_SECONDS,
-            check=False,
-        )
-        return Result(code=ended.returncode, stdout=ended.stdout, stderr=ended.stderr.decode(errors="replace"))
+        command = ["claviger", "kubernetes", "rewrite", KEY, *source, "--rate", "1000", *options]
+        return self.federation.run(*command, check=False, seconds=REWRITE_SECONDS)
 
     def destroy_first(self):
         version = [KEY, "--version", "1", "--even-if-used"]
