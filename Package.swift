@@ -357,8 +357,8 @@ let package = Package(
         .target(
             name: "KubernetesRewrite",
             dependencies: [
-                "Addressing", "Bytes", "CPlatform", "Files", "HTTPClient", "TimeFormats", "Transport", "YAMLGuard",
-                crypto, nio, nioHTTP1, nioPosix, nioSSL,
+                "Addressing", "Bytes", "CPlatform", "Files", "HTTPClient", "StrictJSON", "TimeFormats", "Transport",
+                "YAMLGuard", crypto, nio, nioHTTP1, nioPosix, nioSSL,
             ]),
         .target(
             name: "Enrollment",
@@ -675,6 +675,7 @@ let package = Package(
                 protobuf, crypto, "TraceContext",
             ],
             exclude: ["interop"]),
+        .testTarget(name: "KubernetesRewriteTests", dependencies: ["KubernetesRewrite", "StrictJSON"]),
         .testTarget(name: "RecoveryPlanningTests", dependencies: ["KeyModel", "RecoveryPlanning"]),
         .testTarget(
             name: "SimulationTests",

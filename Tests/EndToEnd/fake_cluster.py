@@ -66,6 +66,7 @@ class FakeCluster:
         self.secrets = {f"secret-{number}": old_key_id for number in range(8)}
         self.token: str | None = "admin"
         self.patched: list[str] = []
+        self.dry_runs: list[str] = []
         # When the patches of each object arrived.
         self.arrivals: dict[str, list[float]] = {}
         # Is called with the method and the target of each request, and may answer it.
@@ -117,7 +118,9 @@ class FakeCluster:
                 return self._page(after=query.get("continue", [""])[0], limit=min(PAGE_SIZE, int(query["limit"][0])))
             case [*_, "secrets", name] if name in self.secrets:
                 server.count("from_storage", PREFIX)
-                if method == "PATCH":
+                if url.query == "dryRun=All":
+                    self.dry_runs.append(name)
+                elif method == "PATCH":
                     self._patch(server, name)
                 return Answer(200, self._object(name))
             case segments:
@@ -162,7 +165,8 @@ class Handler(BaseHTTPRequestHandler):
         self.wfile.write(body)
 
     def do_PATCH(self) -> None:
-        assert self.rfile.read(int(self.headers["Content-Length"])) == b"{}"
+        patch = json.loads(self.rfile.read(int(self.headers["Content-Length"])))
+        assert set(patch.pop("metadata", {})) <= {"resourceVersion"} and not patch
         self.cluster.arrivals.setdefault(self.path.rpartition("/")[2], []).append(time.monotonic())
         self.do_GET()
 

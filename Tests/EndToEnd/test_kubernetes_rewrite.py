@@ -241,6 +241,34 @@ def test_a_custom_resource_that_serves_no_version_is_no_success(site, cluster):
     assert site.rewrite("--resource", "secrets").code == 0
 
 
+def test_no_patch_is_sent_to_an_extension_server(site, cluster):
+    resources = [{"resource": "flunders", "verbs": ["list", "patch"]}]
+    group = {"metadata": {"name": "wardle.example.com"}, "versions": [{"version": "v1", "resources": resources}]}
+    answers = {
+        "apis": Answer(200, {"items": [group]}),
+        "v1.wardle.example.com": Answer(200, {"spec": {"service": {"namespace": "wardle", "name": "api"}}}),
+        "flunders": Answer(200, {"metadata": {}, "items": [{"metadata": {"name": "flat"}}]}),
+        "flat": Answer(200, {"metadata": {"name": "flat"}}),
+    }
+    cluster.intercept = lambda _, target: answers.get(target.partition("?")[0].rpartition("/")[2])
+
+    result = site.rewrite("--resource", "flunders")
+
+    assert result.code == 1 and "an extension server stores it" in result.text
+    assert not cluster.arrivals
+
+
+def test_secrets_get_a_dry_run_only_if_something_may_mutate_them(site, cluster):
+    assert site.rewrite().code == 0
+    assert not cluster.dry_runs
+
+    metric = 'apiserver_manifest_admission_config_controller_last_config_info{plugin="MutatingAdmissionWebhook"}'
+    cluster.servers[1].samples[metric] = 1
+
+    assert site.rewrite().code == 0
+    assert set(cluster.dry_runs) == set(cluster.secrets)
+
+
 def test_a_rotation_in_the_middle_starts_another_pass(site, cluster):
     def rotate():
         site.rotate()

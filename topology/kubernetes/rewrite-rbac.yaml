@@ -12,6 +12,16 @@ rules:
   - apiGroups: [""]
     resources: [secrets, configmaps]
     verbs: [get, list, patch]
+  # These show what a write could change. Without them, the command reads and compares whole Secrets.
+  - apiGroups: [admissionregistration.k8s.io]
+    resources: [mutatingwebhookconfigurations, mutatingadmissionpolicies]
+    verbs: [list]
+  - apiGroups: [apiextensions.k8s.io]
+    resources: [customresourcedefinitions]
+    verbs: [get]
+  - apiGroups: [apiregistration.k8s.io]
+    resources: [apiservices]
+    verbs: [get]
   # The rest finds the API servers, and asks them which key version they use.
   - apiGroups: [coordination.k8s.io]
     resources: [leases]

@@ -4,3 +4,9 @@ package struct RewriteFailure: Error, Sendable, CustomStringConvertible {
 
     init(_ description: String) { self.description = description }
 }
+
+/// Why the rest of one resource cannot be rewritten. Other resources can.
+struct ResourceRefusal: Error {
+    let message: String
+    var isForbidden = false
+}

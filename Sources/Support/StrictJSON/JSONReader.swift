@@ -14,7 +14,12 @@ extension JSON {
 
     /// Reads one value by RFC 8259. It also refuses repeated names and unpaired surrogates.
     package init(parsing bytes: [UInt8]) throws(JSONError) {
-        var reader = JSONReader(bytes: bytes)
+        try self.init(parsing: bytes, maximumDepth: Self.maximumDepth)
+    }
+
+    /// Reads a document of another system, whose depth Claviger does not choose. Each level takes room on the stack.
+    package init(parsing bytes: [UInt8], maximumDepth: Int) throws(JSONError) {
+        var reader = JSONReader(bytes: bytes, maximumDepth: maximumDepth)
         self = try reader.value(depth: 0)
         reader.skipSpace()
         guard reader.next == nil else { throw reader.error("text follows the value") }
@@ -23,6 +28,7 @@ extension JSON {
 
 private struct JSONReader {
     let bytes: [UInt8]
+    let maximumDepth: Int
     var offset = 0
 
     var next: Unicode.Scalar? { offset < bytes.count ? Unicode.Scalar(bytes[offset]) : nil }
@@ -37,7 +43,7 @@ private struct JSONReader {
         skipSpace()
         switch next {
         case "{", "[":
-            guard depth < JSON.maximumDepth else { throw error("more than \(JSON.maximumDepth) levels are nested") }
+            guard depth < maximumDepth else { throw error("more than \(maximumDepth) levels are nested") }
             if next == "{" { return try object(depth: depth + 1) }
             return try array(depth: depth + 1)
         case "\"": return .string(try text(of: string()))

@@ -14,7 +14,8 @@ extension KubernetesCommand {
             abstract: "Has the API server encrypt every object again with the present version of its key.",
             discussion: """
                 The command waits until every API server writes with that version. It changes no field of any \
-                object, and can be repeated. It exits with 1 if an object is left.
+                object: it skips and names those that a write would change. It can be repeated, and exits with 1 if \
+                an object is left.
 
                 Example:
                   claviger kubernetes rewrite eu/acme/kubernetes --context prod --state rewrite.json

@@ -2,6 +2,7 @@ import Bytes
 import FoundationEssentials
 import HTTPClient
 import NIOHTTP1
+import StrictJSON
 import YAMLGuard
 
 /// One request to an API server. The only one that writes is a patch without changes.
@@ -9,12 +10,13 @@ struct APIRequest {
     /// Begins with a slash, and may have a query.
     let target: String
     var accept = "application/json"
-    var isPatch = false
+    /// The body of a merge patch. Nil for a read.
+    var patch: JSON?
 
     /// Asks for the metadata alone, so that the data of Secrets stays in the API server.
-    static func metadata(of target: String, isList: Bool = false, isPatch: Bool = false) -> APIRequest {
+    static func metadata(of target: String, isList: Bool = false, patch: JSON? = nil) -> APIRequest {
         let kind = isList ? "PartialObjectMetadataList" : "PartialObjectMetadata"
-        return APIRequest(target: target, accept: "application/json;as=\(kind);g=meta.k8s.io;v=v1", isPatch: isPatch)
+        return APIRequest(target: target, accept: "application/json;as=\(kind);g=meta.k8s.io;v=v1", patch: patch)
     }
 
     /// Makes any text one segment of a path, or one value of a query.
@@ -46,7 +48,18 @@ extension HTTPAnswer {
         return "status \(code): \(Excerpt.of(message, atMost: 400))"
     }
 
-    /// Decodes a success. `StrictJSON` would refuse the depth that the managed fields of an object can have.
+    /// All fields of a success, with every digit of its numbers.
+    func fields(as subject: String) throws(RewriteFailure) -> JSON {
+        guard code == 200 else { throw RewriteFailure("\(subject) cannot be read: \(refusal)") }
+        do {
+            // Schemas and managed fields are much deeper than Claviger's own messages.
+            return try JSON(parsing: body, maximumDepth: 512)
+        } catch {
+            throw RewriteFailure("\(subject) cannot be read: \(error)")
+        }
+    }
+
+    /// Decodes the known fields of a success.
     func decoded<Content: Decodable>(as subject: String) throws(RewriteFailure) -> Content {
         guard code == 200 else { throw RewriteFailure("\(subject) cannot be read: \(refusal)") }
         guard let content = try? JSONDecoder().decode(Content.self, from: Data(body)) else {
@@ -54,4 +67,19 @@ extension HTTPAnswer {
         }
         return content
     }
+}
+
+extension JSON {
+    /// The items of an array, and none for any other value.
+    var elements: [JSON] {
+        if case .array(let items) = self { items } else { [] }
+    }
+
+    /// Whether the member is `true`.
+    func isSet(_ name: String) -> Bool {
+        if case .bool(true) = self[name] { true } else { false }
+    }
+
+    /// The strings in the member, which is an array.
+    func texts(_ name: String) -> [String] { self[name]?.elements.compactMap(\.text) ?? [] }
 }

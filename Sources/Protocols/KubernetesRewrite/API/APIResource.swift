@@ -20,6 +20,8 @@ struct APIResource: Hashable {
         struct Resource: Decodable {
             let resource: String
             let verbs: [String]?
+
+            var canBeRewritten: Bool { Set(verbs ?? []).isSuperset(of: ["list", "patch"]) }
         }
 
         let items: [Group]
@@ -27,14 +29,26 @@ struct APIResource: Hashable {
 
     /// Empty for the core group.
     let group: String
-    let version: String
+    /// The version through which requests go. Discovery chooses the preferred one.
+    private(set) var version: String
     let plural: String
+    let servedVersions: [String]
+
+    /// The same objects as another version shows them.
+    func through(_ version: String) -> APIResource {
+        var other = self
+        other.version = version
+        return other
+    }
 
     /// As in an EncryptionConfiguration and in the API server's metrics.
     var name: String { group.isEmpty ? plural : "\(plural).\(group)" }
 
     /// The path of the objects of all namespaces.
     var path: String { path(of: [plural]) }
+
+    /// The path of the discovery document of the version.
+    var versionPath: String { path(of: []) }
 
     func path(of object: ObjectMetadata) -> String {
         path(of: (object.namespace.map { ["namespaces", $0] } ?? []) + [plural, object.name])
@@ -49,23 +63,25 @@ struct APIResource: Hashable {
     static func discover(with client: APIClient) async throws -> [APIResource] {
         let accept = ["v2", "v2beta1"].map { "application/json;g=apidiscovery.k8s.io;v=\($0);as=APIGroupDiscoveryList" }
         var found: [APIResource] = []
-        var names: Set<String> = []
         for root in ["/api", "/apis"] {
             let answer = try await client.send(APIRequest(target: root, accept: accept.joined(separator: ",")))
             let discovery: Discovery = try answer.decoded(as: "the cluster's resources")
-            for group in discovery.items {
-                // Only an extension server that is down is stale, and it has a storage of its own.
-                for version in group.versions ?? [] where version.freshness != "Stale" {
-                    let usable = (version.resources ?? []).filter {
-                        Set($0.verbs ?? []).isSuperset(of: ["list", "patch"])
-                    }
-                    found += usable.map {
-                        APIResource(group: group.metadata?.name ?? "", version: version.version, plural: $0.resource)
-                    }.filter { names.insert($0.name).inserted }
-                }
-            }
+            found += discovery.items.flatMap(resources)
         }
         return found
+    }
+
+    private static func resources(of group: Discovery.Group) -> [APIResource] {
+        // Only an extension server that is down is stale, and it has a storage of its own.
+        let served = (group.versions ?? []).filter { $0.freshness != "Stale" }.flatMap { version in
+            (version.resources ?? []).filter(\.canBeRewritten).map { (plural: $0.resource, version: version.version) }
+        }
+        var seen: Set<String> = []
+        return served.filter { seen.insert($0.plural).inserted }.map { preferred in
+            APIResource(
+                group: group.metadata?.name ?? "", version: preferred.version, plural: preferred.plural,
+                servedVersions: served.filter { $0.plural == preferred.plural }.map(\.version))
+        }
     }
 
     /// The group may be left out if the name is unambiguous without it.

@@ -3,6 +3,7 @@ import NIOCore
 import NIOHTTP1
 import NIOPosix
 import NIOSSL
+import StrictJSON
 import Transport
 
 /// The user's present credentials, which all connections of a run share.
@@ -61,13 +62,13 @@ final class APIConnection {
     private func exchange(_ request: APIRequest) async throws -> HTTPAnswer {
         var headers: HTTPHeaders = ["host": address.authority, "user-agent": "claviger", "accept": request.accept]
         if let token = session.token { headers.add(name: "authorization", value: "Bearer \(token)") }
-        let body = request.isPatch ? Array("{}".utf8) : []
-        if request.isPatch {
+        let body = request.patch?.bytes ?? []
+        if request.patch != nil {
             headers.add(name: "content-type", value: "application/merge-patch+json")
             headers.add(name: "content-length", value: "\(body.count)")
         }
         let head = HTTPRequestHead(
-            version: .http1_1, method: request.isPatch ? .PATCH : .GET, uri: address.prefix + request.target,
+            version: .http1_1, method: request.patch == nil ? .GET : .PATCH, uri: address.prefix + request.target,
             headers: headers)
         let tls = address.usesTLS ? session.tls : nil
         let open = connections ?? HTTPConnections(endpoint: address, tls: tls, requiresCloseNotify: true)

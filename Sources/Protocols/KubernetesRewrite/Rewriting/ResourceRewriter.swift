@@ -1,57 +1,66 @@
 import HTTPClient
 
-/// Has the API server write the objects of one resource again.
-///
-/// It sends each object an empty patch. The API server applies that to the object as it is now, and stores the result
-/// only if the object is unchanged meanwhile and has another `key_id` or provider. So no concurrent change is lost, no
-/// deleted object returns, and no field passes through this program.
+/// Walks through the objects of one resource, has `ObjectWriter` write each, and counts the outcomes.
 struct ResourceRewriter {
     enum Outcome: Equatable {
         case rewritten, alreadyCurrent, deleted
+        /// A write would change the object, so it was not written.
+        case skipped(String)
         case failed(String)
-    }
-
-    /// The rest of the resource cannot be rewritten. Other resources can.
-    struct Refusal: Error {
-        let message: String
-        var isForbidden = false
     }
 
     private static let maximumRestarts = 5
 
     let resource: APIResource
     private let client: APIClient
+    private let planner: WritePlanner
+    /// It is made anew for each page, because a definition or a webhook can change during a long run. A refusal counts
+    /// only if there is an object.
+    private var writer: Result<ObjectWriter, ResourceRefusal>?
     private var pageSize = 500
     private var lastWritten: ObjectMetadata?
     private(set) var counts: RewriteReport.Counts
     private(set) var problems: [RewriteReport.Finding] = []
     /// The object whose patch shows the resource's provider.
-    private(set) var probe: (object: ObjectMetadata, outcome: Outcome)?
-    /// Whether the API server has accepted a patch in this run.
+    private(set) var probe: (write: ProbingWrite, outcome: Outcome)?
+    /// Whether an API server has accepted a write of an object in this run.
     private(set) var hasPatched = false
 
-    init(_ resource: APIResource, client: APIClient) {
+    init(_ resource: APIResource, client: APIClient, planner: WritePlanner) {
         self.resource = resource
         self.client = client
+        self.planner = planner
         counts = RewriteReport.Counts(resource: resource.name)
     }
 
+    /// Reads use the version of the writes, because another one may need a conversion webhook that is down.
+    private var readable: APIResource { (try? writer?.get().resource) ?? resource }
+
     /// Has the API server read one object from etcd. Returns whether there is one.
-    func readFirst() async throws -> Bool {
+    mutating func readFirst() async throws -> Bool {
         guard let first = try await first() else { return false }
-        let answer = try await client.send(.metadata(of: resource.path(of: first)))
+        let answer = try await client.send(.metadata(of: readable.path(of: first)))
         if answer.code == 403 { throw Self.forbidden(answer) }
         // Somebody may just have deleted the object.
         if answer.code == 404, let other = try await self.first() {
-            _ = try await client.send(.metadata(of: resource.path(of: other)))
+            _ = try await client.send(.metadata(of: readable.path(of: other)))
         }
         return true
     }
 
+    /// Patches the first object that a write leaves as it is.
     mutating func patchFirst() async throws {
-        guard let first = try await first() else { return }
-        let outcome = try await patch(first)
-        if hasPatched { probe = (first, outcome) }
+        var token: String?
+        repeat {
+            guard let page = try await page(after: &token), let writer else { return }
+            for object in page.objects {
+                let outcome = try await patch(object, with: writer.get())
+                if case .skipped = outcome { continue }
+                if hasPatched { probe = (ProbingWrite(writer: try writer.get(), object: object), outcome) }
+                return
+            }
+            token = page.next
+        } while token != nil
     }
 
     /// Objects that are created meanwhile have the new version, so the pages need not be of one revision.
@@ -68,10 +77,10 @@ struct ResourceRewriter {
         counts = position.counts
         var restarts = 0
         while !position.isFinished {
-            guard let page = try await page(after: &position.next) else {
+            guard let page = try await page(after: &position.next), let writer else {
                 restarts += 1
                 guard restarts <= Self.maximumRestarts else {
-                    throw Refusal(message: "its list expired \(restarts) times; raise --rate")
+                    throw ResourceRefusal(message: "its list expired \(restarts) times; raise --rate")
                 }
                 counts = RewriteReport.Counts(resource: resource.name)
                 problems = []
@@ -80,8 +89,8 @@ struct ResourceRewriter {
             let later = page.next == nil ? 0 : page.metadata.remainingItemCount.map(Int.init)
             let total = later.map { counts.total + page.objects.count + $0 }
             for object in page.objects {
-                var outcome = try await patch(object)
-                let wasProbe = probe?.outcome == .rewritten && probe?.object.fullName == object.fullName
+                var outcome = try await patch(object, with: writer.get())
+                let wasProbe = probe?.outcome == .rewritten && probe?.write.object.fullName == object.fullName
                 if wasProbe, outcome == .alreadyCurrent { outcome = .rewritten }
                 count(outcome, of: object)
                 tell(.progress(resource: resource.name, done: counts.total, total: total))
@@ -98,7 +107,9 @@ struct ResourceRewriter {
         var names: [String] = []
         var token: String?
         repeat {
-            guard let page = try await page(after: &token) else { throw Refusal(message: "its list has expired") }
+            guard let page = try await page(after: &token) else {
+                throw ResourceRefusal(message: "its list has expired")
+            }
             names += page.objects.map(\.name)
             token = page.next
         } while token != nil
@@ -106,7 +117,7 @@ struct ResourceRewriter {
     }
 
     private func isUnchanged(_ object: ObjectMetadata) async throws -> Bool {
-        let answer = try await client.send(.metadata(of: resource.path(of: object)))
+        let answer = try await client.send(.metadata(of: readable.path(of: object)))
         let present: APIObject? = try? answer.decoded(as: "the object")
         return present.map { $0.metadata.resourceVersion == object.resourceVersion } ?? false
     }
@@ -117,20 +128,26 @@ struct ResourceRewriter {
         if revisions[0] <= revisions[1] { lastWritten = object }
     }
 
-    private func first() async throws -> ObjectMetadata? {
-        try Self.page(in: await client.send(.metadata(of: "\(resource.path)?limit=1", isList: true))).objects.first
+    private mutating func first() async throws -> ObjectMetadata? {
+        var token: String?
+        return try await page(after: &token, atMost: 1)?.objects.first
     }
 
     /// Returns nil, and clears the token, if the list must begin again.
-    private mutating func page(after token: inout String?) async throws -> ObjectPage? {
+    private mutating func page(after token: inout String?, atMost limit: Int = .max) async throws -> ObjectPage? {
+        do {
+            writer = .success(ObjectWriter(resource, plan: try await planner.plan(for: resource)))
+        } catch let refusal as ResourceRefusal {
+            writer = .failure(refusal)
+        }
         var isTokenFresh = false
         while true {
-            let query = "?limit=\(pageSize)" + (token.map { "&continue=\(APIRequest.escaped($0))" } ?? "")
+            let query = "?limit=\(min(pageSize, limit))" + (token.map { "&continue=\(APIRequest.escaped($0))" } ?? "")
             let answer: HTTPAnswer
             do {
-                answer = try await client.send(.metadata(of: resource.path + query, isList: true))
+                answer = try await client.send(.metadata(of: readable.path + query, isList: true))
             } catch HTTPFailure.tooLarge {
-                guard pageSize > 1 else { throw Refusal(message: "a page of its list has more than 128 MiB") }
+                guard pageSize > 1 else { throw ResourceRefusal(message: "a page of its list has more than 128 MiB") }
                 pageSize = max(1, pageSize / 8)
                 continue
             }
@@ -142,34 +159,41 @@ struct ResourceRewriter {
         }
     }
 
-    private static func page(in answer: HTTPAnswer) throws(Refusal) -> ObjectPage {
+    private static func page(in answer: HTTPAnswer) throws(ResourceRefusal) -> ObjectPage {
         if answer.code == 403 { throw forbidden(answer) }
         do {
             return try answer.decoded(as: "its list")
         } catch {
             let advice = ". One object that cannot be decrypted fails the list, and the API server's log names it"
-            throw Refusal(message: error.description + (answer.code == 500 ? advice : ""))
+            throw ResourceRefusal(message: error.description + (answer.code == 500 ? advice : ""))
         }
     }
 
-    private mutating func patch(_ object: ObjectMetadata) async throws -> Outcome {
-        let path = resource.path(of: object)
-        let answer = try await client.send(.metadata(of: path, isPatch: true))
-        if let patched: APIObject = try? answer.decoded(as: "the object") {
+    private mutating func patch(_ object: ObjectMetadata, with writer: ObjectWriter) async throws -> Outcome {
+        switch try await writer.write(object, sending: client.send) {
+        case .written(let patched):
             hasPatched = true
-            note(patched.metadata)
-            return patched.metadata.resourceVersion == object.resourceVersion ? .alreadyCurrent : .rewritten
+            note(patched)
+            return patched.resourceVersion == object.resourceVersion ? .alreadyCurrent : .rewritten
+        case .skipped(let reason): return .skipped(reason)
+        case .refused(let answer): return try await outcome(of: object, refusedWith: answer)
         }
+    }
+
+    private mutating func outcome(of object: ObjectMetadata, refusedWith answer: HTTPAnswer) async throws -> Outcome {
         if answer.code == 403, answer.status?.message?.contains("cannot patch resource") == true {
             throw Self.forbidden(answer)
         }
-        guard answer.code == 404 else { return .failed(answer.refusal) }
+        guard answer.code == 404 || answer.code == 409 else { return .failed(answer.refusal) }
         // The patch of an object that has outlived its namespace also ends with 404.
-        let second = try await client.send(.metadata(of: path))
+        let second = try await client.send(.metadata(of: readable.path(of: object)))
         if second.code == 404, second.status?.details?.name == object.name { return .deleted }
-        let present: APIObject? = try? second.decoded(as: "the object")
-        let wasCreatedAgain = present.map { $0.metadata.resourceVersion != object.resourceVersion } ?? false
-        return wasCreatedAgain ? .rewritten : .failed(answer.refusal)
+        guard let present: APIObject = try? second.decoded(as: "the object"),
+            present.metadata.resourceVersion != object.resourceVersion
+        else { return .failed(answer.refusal) }
+        // Somebody else has written the object since it was listed, and so with the present version.
+        hasPatched = true
+        return .rewritten
     }
 
     private mutating func count(_ outcome: Outcome, of object: ObjectMetadata) {
@@ -177,14 +201,14 @@ struct ResourceRewriter {
         case .rewritten: counts.rewritten += 1
         case .alreadyCurrent: counts.alreadyCurrent += 1
         case .deleted: counts.deleted += 1
-        case .failed(let message):
+        case .skipped(let message), .failed(let message):
             counts.failed += 1
             guard problems.count < RewriteReport.namedFailures else { return }
             problems.append(RewriteReport.Finding(resource: resource.name, object: object.fullName, message: message))
         }
     }
 
-    private static func forbidden(_ answer: HTTPAnswer) -> Refusal {
-        Refusal(message: "\(answer.refusal). The rewrite requires get, list and patch", isForbidden: true)
+    private static func forbidden(_ answer: HTTPAnswer) -> ResourceRefusal {
+        ResourceRefusal(message: "\(answer.refusal). The rewrite requires get, list and patch", isForbidden: true)
     }
 }

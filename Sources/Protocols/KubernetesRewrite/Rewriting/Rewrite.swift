@@ -29,6 +29,7 @@ package final class Rewrite {
     private let options: Options
     private let cluster: String
     private let client: APIClient
+    private let planner: WritePlanner
     private let surveyor: ServerSurveyor
     private let describeKeys: () async throws -> [TargetKey]
     private let tell: (RewriteEvent) -> Void
@@ -46,6 +47,7 @@ package final class Rewrite {
         self.tell = tell
         cluster = access.fingerprint
         client = APIClient(session: session, requestsPerSecond: options.requestsPerSecond)
+        planner = WritePlanner(client: client) { tell(.notice($0)) }
         surveyor = ServerSurveyor(
             session: session, client: client, namedServers: options.apiServers, stoppedHosts: options.stoppedHosts)
     }
@@ -53,6 +55,7 @@ package final class Rewrite {
     /// Begins again if a key is rotated meanwhile.
     package func run() async throws -> RewriteReport {
         let all = try await APIResource.discover(with: client)
+        planner.discovered = all
         var named: [APIResource] = []
         for name in options.resources {
             let resource = try APIResource.named(name, among: all)
@@ -78,14 +81,14 @@ package final class Rewrite {
         guard let definitions = all.first(where: { $0.name == "customresourcedefinitions.apiextensions.k8s.io" }) else {
             return []
         }
-        var lister = ResourceRewriter(definitions, client: client)
+        var lister = ResourceRewriter(definitions, client: client, planner: planner)
         let message =
             "it serves no version, so its objects cannot be read. Serve one, or name the encrypted resources with "
             + "--resource"
         do {
             let names = Set(try await lister.names()).subtracting(all.map(\.name))
             return names.sorted().map { RewriteReport.Finding(resource: $0, message: message) }
-        } catch let refusal as ResourceRewriter.Refusal {
+        } catch let refusal as ResourceRefusal {
             return [RewriteReport.Finding(resource: definitions.name, message: refusal.message)]
         }
     }
@@ -99,7 +102,7 @@ package final class Rewrite {
         for var rewriter in try await probed(resources, since: start) {
             do {
                 try await rewriter.rewriteAll(checkpoint: &checkpoint, tell: tell)
-            } catch let refusal as ResourceRewriter.Refusal {
+            } catch let refusal as ResourceRefusal {
                 addProblem(refusal.message, of: rewriter.resource)
             }
             finished.append(rewriter)
@@ -133,9 +136,10 @@ package final class Rewrite {
         var listed: [APIResource] = []
         for resource in all {
             do {
-                if try await !ResourceRewriter(resource, client: client).readFirst() { empty.insert(resource) }
+                var reader = ResourceRewriter(resource, client: client, planner: planner)
+                if try await !reader.readFirst() { empty.insert(resource) }
                 listed.append(resource)
-            } catch let refusal as ResourceRewriter.Refusal {
+            } catch let refusal as ResourceRefusal {
                 guard refusal.isForbidden else {
                     addProblem(refusal.message, of: resource)
                     continue
@@ -160,17 +164,15 @@ package final class Rewrite {
     private func probed(_ resources: [APIResource], since start: Agreement) async throws -> [ResourceRewriter] {
         var rewriters: [ResourceRewriter] = []
         for resource in resources {
-            var rewriter = ResourceRewriter(resource, client: client)
+            var rewriter = ResourceRewriter(resource, client: client, planner: planner)
             do {
                 try await rewriter.patchFirst()
                 rewriters.append(rewriter)
-            } catch let refusal as ResourceRewriter.Refusal {
+            } catch let refusal as ResourceRefusal {
                 addProblem(refusal.message, of: resource)
             }
         }
-        var probes: [APIResource: ObjectMetadata] = [:]
-        for rewriter in rewriters { probes[rewriter.resource] = rewriter.probe?.object }
-        let present = try await agreement(still: start, probes: probes)
+        let present = try await agreement(still: start, probes: rewriters.compactMap(\.probe?.write))
         let activity = StorageActivity(from: start.survey, to: present.survey, keys: start.keys)
         return rewriters.filter { rewriter in
             if let disagreement = activity.disagreement(about: rewriter.resource) {
@@ -195,21 +197,18 @@ package final class Rewrite {
 
     // MARK: - The API servers
 
-    private func agreement(still start: Agreement, probes: [APIResource: ObjectMetadata] = [:]) async throws
-        -> Agreement
-    {
+    private func agreement(still start: Agreement, probes: [ProbingWrite] = []) async throws -> Agreement {
         let present = try await agreement(orElse: "the rewrite is not confirmed", probes: probes)
         guard present.keys == start.keys else { throw Rotation(agreement: present) }
         return present
     }
 
-    private func agreement(orElse consequence: String, probes: [APIResource: ObjectMetadata] = [:]) async throws
-        -> Agreement
-    {
+    private func agreement(orElse consequence: String, probes: [ProbingWrite] = []) async throws -> Agreement {
         let deadline = ContinuousClock.now + options.patience
         var told: [String] = []
         while true {
             let survey = try await surveyor.survey(probes: probes)
+            if survey.servers.contains(where: \.metrics.hasUnlistedMutations) { planner.hasUnlistedMutations = true }
             // The keys come second, so that no server can know a later version than they do.
             let keys = try await describeKeys()
             let obstacles = survey.obstacles(to: keys)

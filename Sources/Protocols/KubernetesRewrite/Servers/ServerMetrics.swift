@@ -24,6 +24,8 @@ package struct ServerMetrics {
     private static let useFamily = "apiserver_envelope_encryption_key_id_hash_total"
     private static let transformationFamily = "apiserver_storage_transformation_operations_total"
     private static let startFamily = "process_start_time_seconds"
+    private static let manifestFamily = "apiserver_manifest_admission_config_controller_last_config_info"
+    private static let families = [statusFamily, useFamily, transformationFamily, startFamily, manifestFamily]
     /// A provider is asked every minute. One that was not asked for longer has left the configuration, or has failed.
     private static let statusLifetime = 300.0
 
@@ -34,10 +36,12 @@ package struct ServerMetrics {
     private(set) var statusTimes: [ProviderKey: Double] = [:]
     private(set) var writes: [ProviderKey: Double] = [:]
     private(set) var transformations: [Transformation: Double] = [:]
+    /// Whether the server reads mutating webhooks or policies from files. The API does not list those.
+    private(set) var hasUnlistedMutations = false
 
     /// Reads Prometheus's text format. Nil if a sample that matters is malformed.
     package init?(parsing text: [UInt8]) {
-        for family in [Self.statusFamily, Self.useFamily, Self.transformationFamily, Self.startFamily] {
+        for family in Self.families {
             for line in Self.lines(of: family, in: text) {
                 guard let sample = Sample(line) else { return nil }
                 add(sample, of: family)
@@ -70,6 +74,8 @@ package struct ServerMetrics {
                 resource: labels["resource"], isWrite: isWrite, succeeded: labels["status"] == "OK",
                 prefix: labels["transformer_prefix"] ?? "")
             transformations[transformation, default: 0] += sample.value
+        case Self.manifestFamily:
+            if labels["plugin"]?.hasPrefix("Mutating") == true { hasUnlistedMutations = true }
         default: startTime = sample.value
         }
     }

@@ -37,8 +37,8 @@ struct ObservedServer {
     let metrics: ServerMetrics
     /// Whether the checks of the KMS providers passed after the metrics were read.
     let isHealthy: Bool
-    /// The resources of which this server had tried to patch an object when the metrics were read.
-    let probed: Set<APIResource>
+    /// The names of the resources of which this server had tried to patch an object when the metrics were read.
+    let probed: Set<String>
 
     var process: Process { Process(identityHash: metrics.identityHash, startTime: metrics.startTime) }
 

@@ -3,6 +3,12 @@ import HTTPClient
 import TimeFormats
 import YAMLGuard
 
+/// An object that each API server is asked to write, so that its metrics show the resource's provider.
+struct ProbingWrite {
+    let writer: ObjectWriter
+    let object: ObjectMetadata
+}
+
 /// Finds the API servers of a cluster, and asks each of them about its keys.
 final class ServerSurveyor {
     private struct Leases: Decodable {
@@ -59,7 +65,7 @@ final class ServerSurveyor {
     }
 
     /// - Parameter probes: an object of each of some resources, which every server is asked to patch.
-    func survey(probes: [APIResource: ObjectMetadata]) async throws -> ServerSurvey {
+    func survey(probes: [ProbingWrite]) async throws -> ServerSurvey {
         var survey = ServerSurvey(stoppedHosts: stoppedHosts, areServersNamed: !namedServers.isEmpty)
         survey.leases = try await leases()
         let endpoints = try await endpoints()
@@ -85,18 +91,21 @@ final class ServerSurveyor {
     /// Returns why there is no observation, or nil. It makes a new connection, and sends no request twice, because the
     /// answers must be those of one server.
     private func observe(
-        _ address: APIServerAddress, probes: [APIResource: ObjectMetadata], in survey: inout ServerSurvey
+        _ address: APIServerAddress, probes: [ProbingWrite], in survey: inout ServerSurvey
     ) async throws -> String? {
         let connection = APIConnection(to: address, session: session)
         let readiness = APIRequest(target: "/readyz?verbose", accept: "*/*")
         do {
             // This makes the server ask its plugins, unless it has done so in the last 20 s.
             _ = try await connection.send(readiness)
-            var probed: Set<APIResource> = []
-            for (resource, object) in probes {
-                let answer = try await connection.send(.metadata(of: resource.path(of: object), isPatch: true))
+            var probed: Set<String> = []
+            for probe in probes {
+                switch try await probe.writer.write(probe.object, sending: connection.send) {
+                case .skipped: continue
                 // A server that lacks the provider cannot read the object, and answers 500.
-                if [200, 500].contains(answer.code) { probed.insert(resource) }
+                case .refused(let answer) where answer.code != 500: continue
+                case .written, .refused: probed.insert(probe.writer.resource.name)
+                }
             }
             let answer = try await connection.send(APIRequest(target: "/metrics", accept: "text/plain"))
             if answer.code == 403 { throw Self.forbidden(answer) }

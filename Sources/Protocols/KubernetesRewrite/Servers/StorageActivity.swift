@@ -69,7 +69,7 @@ struct StorageActivity {
     /// Describes a server that does not write the resource with the key although another does, as happens while the
     /// EncryptionConfiguration is being changed.
     func disagreement(about resource: APIResource) -> String? {
-        let verdicts = survey.servers.filter { $0.probed.contains(resource) }.map { server in
+        let verdicts = survey.servers.filter { $0.probed.contains(resource.name) }.map { server in
             (server: server, verdict: verdict(on: resource, by: accesses.filter { $0.process == server.process }))
         }
         guard verdicts.contains(where: { $0.verdict == .targetKey }) else { return nil }
