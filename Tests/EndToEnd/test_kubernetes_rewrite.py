@@ -258,6 +258,16 @@ def test_no_patch_is_sent_to_an_extension_server(site, cluster):
     assert not cluster.arrivals
 
 
+def test_a_definition_that_is_deleted_during_the_run_is_no_failure(site, cluster):
+    resources = [{"resource": "widgets", "verbs": ["delete", "deletecollection", "get", "list", "watch"]}]
+    group = {"metadata": {"name": "example.com"}, "versions": [{"version": "v1", "resources": resources}]}
+    cluster.intercept = lambda _, target: Answer(200, {"items": [group]}) if target == "/apis" else None
+
+    result = site.rewrite("--resource", "widgets", "--resource", "secrets")
+
+    assert result.code == 0 and site.is_current(cluster)
+
+
 def test_secrets_get_a_dry_run_only_if_something_may_mutate_them(site, cluster):
     assert site.rewrite().code == 0
     assert not cluster.dry_runs
@@ -303,6 +313,72 @@ def test_tokens_of_files_and_plugins_are_renewed_when_they_are_refused(site, clu
         assert result.code == 0, result.stderr
 
 
+def test_a_plugin_gets_the_cluster_with_its_extension_and_runs_again_when_its_token_expires(site, cluster):
+    plugin = site.federation.folder / "note-request"
+    requests = site.federation.folder / "requests"
+    # Only its first token has expired.
+    plugin.write_text(
+        f'#!/bin/sh\nyear=2000; [ -f {requests} ] && year=2200\necho "$KUBERNETES_EXEC_INFO" >> {requests}\n'
+        'printf \'{"status": {"token": "admin", "expirationTimestamp": "%s-01-01T00:00:00+01:00"}}\' $year\n'
+    )
+    plugin.chmod(0o755)
+    site.kubeconfig.write_text(f"""
+        current-context: a
+        contexts: [{{name: a, context: {{cluster: a, user: a}}}}]
+        clusters:
+        - name: a
+          cluster:
+            server: {cluster.url}
+            disable-compression: true
+            extensions:
+            - {{name: other, extension: {{audience: other}}}}
+            - name: client.authentication.k8s.io/exec
+              extension: {{audience: shop, id: "007", numbers: [12, -0x10, 1.5], flags: [false, yes, "no", null]}}
+        users:
+        - name: a
+          user:
+            as-user-extra: {{}}
+            exec: {{apiVersion: client.authentication.k8s.io/v1, command: {plugin}, provideClusterInfo: true}}
+    """)
+
+    result = site.rewrite()
+
+    assert result.code == 0, result.stderr
+    config = {"audience": "shop", "id": "007", "numbers": [12, -16, 1.5], "flags": [False, True, "no", None]}
+    expected = {"server": cluster.url, "disable-compression": True, "config": config}
+    assert [json.loads(line)["spec"]["cluster"] for line in requests.read_text().splitlines()] == [expected] * 2
+
+
+def test_a_configured_server_name_is_the_only_one_that_counts(site):
+    folder = site.federation.folder
+    key = ["-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-keyout", "named.key"]
+    names = f"subjectAltName=IP:{HOST},IP:10.0.0.1,IP:fd00::1,DNS:api.test,DNS:*.zone.test"
+    site.federation.run(
+        "openssl", "req", "-x509", *key, "-subj", "/CN=common.test", "-addext", names, "-out", "named.crt"
+    )
+    site.federation.run("openssl", "req", "-x509", *key[:-1], "other.key", "-subj", "/CN=other", "-out", "other.crt")
+    tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+    tls.load_cert_chain(folder / "named.crt", folder / "named.key")
+    with site.cluster(tls) as cluster:
+        requests = []
+        cluster.intercept = lambda _, target: requests.append(target) or refusal(404, "enough")
+
+        def is_reached(name, *, host=HOST, authority="named.crt"):
+            requests.clear()
+            server = cluster.url.replace(HOST, host)
+            entry = {"server": server, "tls-server-name": name, "certificate-authority": authority}
+            site.configure(entry, {"token": "admin"})
+            result = site.rewrite()
+            assert requests or "does not name" in result.stderr or "TLS failed" in result.stderr, result.stderr
+            return bool(requests)
+
+        accepted = ["", "API.test.", "a.zone.test", "10.0.0.1", "[fd00:0::1]"]
+        refused = ["other.test", "common.test", "zone.test", "a.b.zone.test", "10.0.0.2"]
+        assert [name for name in accepted + refused if is_reached(name)] == accepted
+        assert is_reached("", host="localhost")
+        assert not is_reached("api.test", authority="other.crt")
+
+
 @pytest.mark.parametrize(
     ("entry", "user", "cause"),
     [
@@ -312,6 +388,8 @@ def test_tokens_of_files_and_plugins_are_renewed_when_they_are_refused(site, clu
         ({"insecure-skip-tls-verify": True}, {}, "insecure-skip-tls-verify: this field is not supported"),
         ({}, {"exec": {"apiVersion": "v1", "command": "./absent", "installHint": "Ask Ann"}}, "directory. Ask Ann"),
         ({}, {"exec": {"apiVersion": "v1", "command": "echo", "args": ["hunter2"]}}, "printed no ExecCredential"),
+        ({}, {"exec": {"apiVersion": "v1", "command": "true", "interactiveMode": "Always"}}, "is no terminal"),
+        ({}, {"exec": {"apiVersion": "v1", "command": "true", "interactiveMode": "never"}}, "not a known value"),
     ],
 )
 def test_a_wrong_kubeconfig_is_refused_without_quoting_a_credential(site, cluster, entry, user, cause):

@@ -1,10 +1,9 @@
-import Addressing
 package import NIOCore
 package import NIOHTTP1
 import NIOPosix
 package import NIOSSL
 import Synchronization
-import Transport
+package import Transport
 
 /// Where an HTTP server listens.
 package protocol HTTPEndpoint {
@@ -12,7 +11,7 @@ package protocol HTTPEndpoint {
     /// A name or an address, without the brackets of an IPv6 address.
     var host: String { get }
     var port: Int { get }
-    /// The name that the server's certificate must have.
+    /// The name for the handshake. The certificate may have that name, or the address of the connection.
     var certifiedName: String { get }
 }
 
@@ -42,7 +41,7 @@ package final class HTTPConnections: Sendable {
     }
 
     private let endpoint: any HTTPEndpoint & Sendable
-    private let tls: NIOSSLContext?
+    private let tls: ForeignServerTLS?
     private let requiresCloseNotify: Bool
     private let idle = Mutex<[Connection]>([])
 
@@ -64,7 +63,13 @@ package final class HTTPConnections: Sendable {
     ///   - tls: nil for cleartext.
     ///   - requiresCloseNotify: whether an answer without a stated length needs TLS's closing message, which proves
     ///     that the body is whole. Many small servers never send it.
-    package init(endpoint: any HTTPEndpoint & Sendable, tls: NIOSSLContext?, requiresCloseNotify: Bool) {
+    package convenience init(endpoint: any HTTPEndpoint & Sendable, tls: NIOSSLContext?, requiresCloseNotify: Bool) {
+        self.init(
+            endpoint: endpoint, verifying: tls.map(ForeignServerTLS.init), requiresCloseNotify: requiresCloseNotify)
+    }
+
+    /// For a server whose certificate may have to show a configured name.
+    package init(endpoint: any HTTPEndpoint & Sendable, verifying tls: ForeignServerTLS?, requiresCloseNotify: Bool) {
         self.endpoint = endpoint
         self.tls = tls
         self.requiresCloseNotify = requiresCloseNotify
@@ -132,11 +137,7 @@ package final class HTTPConnections: Sendable {
             .channelInitializer { [tls, endpoint, requiresCloseNotify] channel in
                 channel.eventLoop.makeCompletedFuture {
                     let pipeline = channel.pipeline.syncOperations
-                    if let tls {
-                        // An address is compared with the certificate, but is no name for the handshake.
-                        let name = HostKind(endpoint.certifiedName) == .name ? endpoint.certifiedName : nil
-                        try pipeline.addHandler(NIOSSLClientHandler(context: tls, serverHostname: name))
-                    }
+                    if let tls { try pipeline.addHandler(tls.handler(for: endpoint.certifiedName)) }
                     try pipeline.addHTTPClientHandlers()
                     try pipeline.addHandler(HTTPExchangeHandler(requiresCloseNotify: requiresCloseNotify))
                 }

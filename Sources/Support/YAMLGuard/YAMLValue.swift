@@ -144,6 +144,9 @@ package struct YAMLValue {
         }
     }
 
+    /// Whether it is a scalar without quotes, which other readers of YAML may take for a number or a truth value.
+    package var isPlain: Bool { if case .scalar(_, isPlain: true) = node.content { true } else { false } }
+
     /// A scalar that is not empty.
     package func text() throws(DocumentError) -> String {
         let text = try anyText()

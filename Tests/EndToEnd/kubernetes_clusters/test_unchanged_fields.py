@@ -72,12 +72,12 @@ class Cluster:
         self.api.start()
 
     def _fill(self):
-        for plural in [*VERSIONS, "mutateds"]:
+        for plural in [*VERSIONS, "mutateds", "leavings"]:
             names = {"plural": plural, "kind": plural.title()}
             versions = [version("v1beta1", WIDE, storage=True)]
             spec = {"group": "example.com", "scope": "Namespaced", "names": names, "versions": versions}
             self.api.request(DEFINITIONS, body={"metadata": {"name": f"{plural}.example.com"}, "spec": spec})
-        for plural in [*VERSIONS, "mutateds"]:
+        for plural in [*VERSIONS, "mutateds", "leavings"]:
             wait_for(f"{plural} are served", lambda plural=plural: self.succeeds(self.path(plural)))
             for name, spec in SPECS.items():
                 kind = {"apiVersion": "example.com/v1beta1", "kind": plural.title()}
@@ -263,6 +263,30 @@ def test_a_webhook_that_spares_dry_runs_stops_the_rewrite_at_the_first_object(cl
 
         assert (result.code, cluster.encrypted("mutateds")) == (1, {"full"})
         assert "default/full although its dry run had not (change spec.size)" in result.stderr
+
+
+def test_the_objects_of_a_definition_that_is_being_deleted_are_rewritten(cluster):
+    path = f"{cluster.path('leavings')}/full"
+    kept = cluster.api.request(path)
+    kept["metadata"]["finalizers"] = ["example.com/keep"]
+    cluster.api.request(path, method="PUT", body=kept)
+    cluster.api.request(f"{DEFINITIONS}/leavings.example.com", method="DELETE")
+
+    def is_terminating():
+        resources = cluster.api.request("/apis/example.com/v1beta1")["resources"]
+        [resource] = [entry for entry in resources if entry["name"] == "leavings"]
+        return "patch" not in resource["verbs"] and not cluster.succeeds(f"{cluster.path('leavings')}/plain")
+
+    wait_for("only the finalizer keeps the definition", is_terminating)
+    wait_for("the object is marked", lambda: "deletionTimestamp" in cluster.api.request(path)["metadata"])
+    # The deletion has encrypted the object, so it is stored in plaintext again.
+    plaintext = json.dumps(cluster.api.request(path)).encode()
+    cluster.etcd.control("put", "/registry/example.com/leavings/default/full", stdin=plaintext)
+
+    result = cluster.rewrite("--resource", "leavings")
+
+    assert (result.code, cluster.encrypted("leavings")) == (0, {"full"}), result.text + result.stderr
+    assert cluster.api.request(path)["spec"] == SPECS["full"]
 
 
 def test_no_built_in_object_is_skipped(cluster):

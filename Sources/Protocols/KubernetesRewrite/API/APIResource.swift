@@ -21,7 +21,12 @@ struct APIResource: Hashable {
             let resource: String
             let verbs: [String]?
 
-            var canBeRewritten: Bool { Set(verbs ?? []).isSuperset(of: ["list", "patch"]) }
+            /// While a definition is being deleted, its resource no longer lists `patch`, but still accepts it.
+            var canBeRewritten: Bool {
+                let listed = Set(verbs ?? [])
+                return listed.isSuperset(of: ["list", "patch"])
+                    || listed == ["delete", "deletecollection", "get", "list", "watch"]
+            }
         }
 
         let items: [Group]
@@ -117,6 +122,8 @@ struct ObjectPage: Decodable {
         let `continue`: String?
         let remainingItemCount: UInt32?
     }
+
+    static let empty = ObjectPage(metadata: Metadata(continue: nil, remainingItemCount: nil), items: nil)
 
     let metadata: Metadata
     private let items: [APIObject]?

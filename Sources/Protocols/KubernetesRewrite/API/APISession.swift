@@ -1,3 +1,4 @@
+import FoundationEssentials
 import HTTPClient
 import NIOCore
 import NIOHTTP1
@@ -5,23 +6,34 @@ import NIOPosix
 import NIOSSL
 import StrictJSON
 import Transport
+import YAMLGuard
 
 /// The user's present credentials, which all connections of a run share.
 final class APISession {
     let access: ClusterAccess
-    private(set) var token: String?
-    private(set) var tls: NIOSSLContext?
+    private(set) var credentials: UserCredentials
+    /// By the required name. Making one reads all authorities.
+    private var verifications: [String?: ForeignServerTLS] = [:]
 
     init(_ access: ClusterAccess) throws {
         self.access = access
-        try renew()
+        credentials = try access.credentials()
+        // A damaged certificate or key is reported before any server is called.
+        _ = try tls(for: access.server)
     }
 
     func renew() throws {
-        let credentials = try access.credentials()
-        token = credentials.token
-        tls = try TLSCredentials(authorities: access.authorities, identity: credentials.identity)
-            .foreignClientContext(protocols: ["http/1.1"])
+        credentials = try access.credentials()
+        verifications = [:]
+    }
+
+    func tls(for address: APIServerAddress) throws -> ForeignServerTLS {
+        if let known = verifications[address.requiredName] { return known }
+        let made = try ForeignServerTLS(
+            TLSCredentials(authorities: access.authorities, identity: credentials.identity), protocols: ["http/1.1"],
+            requiredName: address.requiredName)
+        verifications[address.requiredName] = made
+        return made
     }
 }
 
@@ -40,18 +52,21 @@ final class APIConnection {
     let address: APIServerAddress
     private let session: APISession
     private var connections: HTTPConnections?
+    /// The client certificate that the connections show.
+    private var certificate: PEMText?
 
     init(to address: APIServerAddress, session: APISession) {
         self.address = address
         self.session = session
     }
 
-    /// Renews the credentials once if they are refused. Throws `HTTPFailure.tooLarge`, `NoAnswer` or `RewriteFailure`.
+    /// Renews the credentials if they have expired, and once if they are refused. Throws `HTTPFailure.tooLarge`,
+    /// `NoAnswer` or `RewriteFailure`.
     func send(_ request: APIRequest) async throws -> HTTPAnswer {
+        if let expiry = session.credentials.expiry, expiry <= .now { try session.renew() }
         var answer = try await exchange(request)
         guard answer.code == 401 else { return answer }
         try session.renew()
-        connections = nil
         answer = try await exchange(request)
         guard answer.code != 401 else {
             throw RewriteFailure("\(address) refuses the credentials; check that 'kubectl auth whoami' works")
@@ -61,7 +76,7 @@ final class APIConnection {
 
     private func exchange(_ request: APIRequest) async throws -> HTTPAnswer {
         var headers: HTTPHeaders = ["host": address.authority, "user-agent": "claviger", "accept": request.accept]
-        if let token = session.token { headers.add(name: "authorization", value: "Bearer \(token)") }
+        if let token = session.credentials.token { headers.add(name: "authorization", value: "Bearer \(token)") }
         let body = request.patch?.bytes ?? []
         if request.patch != nil {
             headers.add(name: "content-type", value: "application/merge-patch+json")
@@ -70,9 +85,7 @@ final class APIConnection {
         let head = HTTPRequestHead(
             version: .http1_1, method: request.patch == nil ? .GET : .PATCH, uri: address.prefix + request.target,
             headers: headers)
-        let tls = address.usesTLS ? session.tls : nil
-        let open = connections ?? HTTPConnections(endpoint: address, tls: tls, requiresCloseNotify: true)
-        connections = open
+        let open = try openConnections()
         do {
             // An API server gives up after 60 s, and its answer says more than a timeout here.
             return try await open.exchange(head, body: body, limit: Self.maximumAnswerBytes, patience: .seconds(70))
@@ -84,9 +97,20 @@ final class APIConnection {
         }
     }
 
+    private func openConnections() throws -> HTTPConnections {
+        if let connections, certificate == session.credentials.identity?.certificate { return connections }
+        let tls = address.usesTLS ? try session.tls(for: address) : nil
+        let opened = HTTPConnections(endpoint: address, verifying: tls, requiresCloseNotify: true)
+        connections = opened
+        certificate = session.credentials.identity?.certificate
+        return opened
+    }
+
     private func noAnswer(_ error: any Error) -> NoAnswer {
         if error is NIOSSLExtraError {
-            let problem = "its certificate does not name \(address.certifiedName); check the server in the kubeconfig"
+            let name = Excerpt.of(address.requiredName ?? address.certifiedName, atMost: 255)
+            let field = address.requiredName == nil ? "the server" : "tls-server-name"
+            let problem = "its certificate does not name \(name); check \(field) in the kubeconfig"
             return NoAnswer(description: "\(address): \(problem)", isFinal: true)
         }
         if !TLSErrorCodes(error).all.isEmpty {

@@ -2,6 +2,7 @@ import Addressing
 import Bytes
 import Crypto
 import Files
+import FoundationEssentials
 import HTTPClient
 import Transport
 
@@ -11,6 +12,8 @@ package struct APIServerAddress: HTTPEndpoint, Hashable, Sendable, CustomStringC
     package let host: String
     package let port: Int
     package var certifiedName: String
+    /// The kubeconfig's `tls-server-name`. If it is set, no other name or address in a certificate counts.
+    var requiredName: String?
     /// The path under which a proxy serves the cluster. It is empty, or begins with a slash and ends without one.
     let prefix: String
 
@@ -39,6 +42,8 @@ package struct APIServerAddress: HTTPEndpoint, Hashable, Sendable, CustomStringC
 struct UserCredentials {
     var token: String?
     var identity: (certificate: PEMText, key: PEMText)?
+    /// When a plugin must be asked again.
+    var expiry: Date?
 }
 
 /// How to reach one Kubernetes cluster, and as whom.

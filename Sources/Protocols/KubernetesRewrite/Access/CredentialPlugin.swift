@@ -2,20 +2,17 @@ import CPlatform
 import Files
 import FoundationEssentials
 import Glibc
+import StrictJSON
 import Transport
 import YAMLGuard
 
 /// The program that a kubeconfig names under `exec`. It prints a token or a client certificate.
 struct CredentialPlugin {
-    private struct Request: Encodable {
-        struct Specification: Encodable {
-            let interactive: Bool
-            let cluster: [String: String]?
-        }
-
-        let apiVersion: String
-        let kind = "ExecCredential"
-        let spec: Specification
+    /// Whether the program gets the terminal's input.
+    private enum InteractiveMode: String, CaseIterable {
+        case never = "Never"
+        case ifAvailable = "IfAvailable"
+        case always = "Always"
     }
 
     private struct Answer: Decodable {
@@ -23,11 +20,13 @@ struct CredentialPlugin {
             let token: String?
             let clientCertificateData: String?
             let clientKeyData: String?
+            let expirationTimestamp: String?
         }
 
         let status: Status
     }
 
+    private static let extensionName = "client.authentication.k8s.io/exec"
     private static let maximumOutputBytes = 1 << 20
     /// A person may have to log in with a browser meanwhile.
     private static let patience = Duration.seconds(300)
@@ -35,6 +34,7 @@ struct CredentialPlugin {
     private let command: String
     private let arguments: [String]
     private let installHint: String?
+    private let mode: InteractiveMode
     private let isInteractive: Bool
     private var environment: [String: String]
 
@@ -45,34 +45,53 @@ struct CredentialPlugin {
         command = try program.text().contains("/") ? program.filePath() : program.text()
         arguments = try fields.optional("args")?.items().map { try $0.writtenText() } ?? []
         installHint = try fields.optional("installHint")?.text()
-        isInteractive = try fields.optional("interactiveMode")?.text() != "Never" && isatty(STDIN_FILENO) == 1
+        mode = try fields.optional("interactiveMode")?.word() ?? .ifAvailable
+        isInteractive = mode != .never && isatty(STDIN_FILENO) == 1
         self.environment = environment
         for variable in try fields.optional("env")?.items() ?? [] {
             let pair = try variable.fields("name", "value")
             self.environment[try pair.required("name").text()] = try pair.required("value").writtenText()
         }
-        var information: [String: String]?
-        if try fields.optional("provideClusterInfo")?.isTrue() == true {
-            information = ["server": try cluster.required("server").text()]
-            information?["tls-server-name"] = try cluster.optional("tls-server-name")?.text()
-            information?["certificate-authority-data"] = authorities.map { Data($0.utf8).base64EncodedString() }
-        }
-        let request = Request(
-            apiVersion: try fields.required("apiVersion").text(),
-            spec: Request.Specification(interactive: isInteractive, cluster: information))
-        self.environment["KUBERNETES_EXEC_INFO"] = String(decoding: try JSONEncoder().encode(request), as: UTF8.self)
+        let wantsCluster = try fields.optional("provideClusterInfo")?.isTrue() == true
+        let information = wantsCluster ? try Self.information(about: cluster, authorities: authorities) : nil
+        let request = JSON([
+            "apiVersion": .string(try fields.required("apiVersion").text()), "kind": .string("ExecCredential"),
+            "spec": JSON(["interactive": .bool(isInteractive), "cluster": information]),
+        ])
+        self.environment["KUBERNETES_EXEC_INFO"] = String(decoding: request.bytes, as: UTF8.self)
+    }
+
+    /// What `provideClusterInfo` tells the program. Its `config` is the cluster's extension for plugins.
+    private static func information(about cluster: YAMLFields, authorities: String?) throws -> JSON {
+        let extensions = try cluster.optional("extensions")?.items() ?? []
+        let own = try extensions.first { try $0.member("name")?.text() == extensionName }
+        let omitsCompression = try cluster.optional("disable-compression")?.isTrue() == true
+        return JSON([
+            "server": .string(try cluster.required("server").text()),
+            "tls-server-name": try cluster.optional("tls-server-name").map { .string(try $0.text()) },
+            "certificate-authority-data": authorities.map { .string(Data($0.utf8).base64EncodedString()) },
+            "disable-compression": omitsCompression ? .bool(true) : nil,
+            "config": try own?.members().first { $0.key == "extension" }?.value.json(),
+        ])
     }
 
     func run() throws -> UserCredentials {
+        guard mode != .always || isInteractive else {
+            throw failure("has interactiveMode Always, and standard input is no terminal; run the command in one")
+        }
         let printed = Data(try output())
         let status = (try? JSONDecoder().decode(Answer.self, from: printed))?.status
         var credentials = UserCredentials()
         if let token = status?.token, !token.isEmpty {
             credentials.token = try ClusterAccess.token(token, source: command)
         }
-        if let certificate = status?.clientCertificateData, let key = status?.clientKeyData, !key.isEmpty {
-            credentials.identity = (PEMText(certificate, name: command), PEMText(key, name: command))
+        let certificate = status?.clientCertificateData ?? ""
+        let key = status?.clientKeyData ?? ""
+        guard certificate.isEmpty == key.isEmpty else {
+            throw failure("printed a client certificate or a key, but not both")
         }
+        if !key.isEmpty { credentials.identity = (PEMText(certificate, name: command), PEMText(key, name: command)) }
+        credentials.expiry = status?.expirationTimestamp.flatMap { try? Date($0, strategy: .iso8601) }
         guard credentials.token != nil || credentials.identity != nil else {
             throw failure("printed no ExecCredential with a token or a client certificate")
         }

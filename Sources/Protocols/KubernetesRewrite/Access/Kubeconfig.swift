@@ -38,7 +38,8 @@ package struct Kubeconfig {
         } catch let failure as RewriteFailure {
             throw url.error(failure.description)
         }
-        if let name = try cluster.optional("tls-server-name")?.text() { server.certifiedName = name }
+        // An IPv6 address may stand in brackets.
+        server.requiredName = try cluster.optional("tls-server-name")?.text().filter { $0 != "[" && $0 != "]" }
         let authorities = try cluster.pem("certificate-authority")
         let plugin = try user?.optional("exec").map {
             try CredentialPlugin($0, cluster: cluster, authorities: authorities?.text, environment: environment)
@@ -83,8 +84,11 @@ package struct Kubeconfig {
 }
 
 extension YAMLValue {
-    /// `kubectl` writes a field that is not set as null, as an empty text or as false.
-    private var isUnset: Bool { absence != nil || ["", "false"].contains(try? writtenText()) }
+    /// `kubectl` writes a field that is not set as null, as false, or as an empty text, list or mapping.
+    private var isUnset: Bool {
+        absence != nil || ["", "false"].contains(try? writtenText())
+            || (try? items())?.isEmpty == true || (try? members())?.isEmpty == true
+    }
 
     func member(_ name: String) throws(DocumentError) -> YAMLValue? {
         try members().first { $0.key == name && !$0.value.isUnset }?.value

@@ -151,6 +151,7 @@ struct ResourceRewriter {
                 pageSize = max(1, pageSize / 8)
                 continue
             }
+            if answer.code == 404, try await planner.isDeleted(resource) { return .empty }
             guard token != nil, answer.code == 410 || answer.code == 400 else { return try Self.page(in: answer) }
             // After a compaction, the refusal has a token that continues at the same object in the present revision.
             token = isTokenFresh ? nil : answer.status?.metadata?.continue.flatMap { $0.isEmpty ? nil : $0 }
@@ -188,6 +189,7 @@ struct ResourceRewriter {
         // The patch of an object that has outlived its namespace also ends with 404.
         let second = try await client.send(.metadata(of: readable.path(of: object)))
         if second.code == 404, second.status?.details?.name == object.name { return .deleted }
+        if second.code == 404, try await planner.isDeleted(resource) { return .deleted }
         guard let present: APIObject = try? second.decoded(as: "the object"),
             present.metadata.resourceVersion != object.resourceVersion
         else { return .failed(answer.refusal) }

@@ -46,6 +46,12 @@ final class WritePlanner {
         return builtIn
     }
 
+    /// Whether a resource that is no longer found has lost its definition. That goes only after the last object.
+    func isDeleted(_ resource: APIResource) async throws -> Bool {
+        guard resource.group.contains("."), !Self.builtInGroups.contains(resource.group) else { return false }
+        return try await definition(of: resource).code == 404
+    }
+
     private func definition(of resource: APIResource) async throws -> HTTPAnswer {
         let name = APIRequest.escaped(resource.name)
         return try await client.send(

@@ -131,7 +131,14 @@ package struct TLSCredentials: Sendable {
     /// Makes the settings for connections to a server that is not part of a federation. Its certificate must name the
     /// host. TLS 1.2 is accepted, because etcd 3.4 offers nothing newer.
     package func foreignClientContext(protocols: [String]) throws(TransportError) -> NIOSSLContext {
+        try foreignClientContext(protocols: protocols, verification: .fullVerification)
+    }
+
+    func foreignClientContext(protocols: [String], verification: CertificateVerification) throws(TransportError)
+        -> NIOSSLContext
+    {
         var configuration = TLSConfiguration.makeClientConfiguration()
+        configuration.certificateVerification = verification
         configuration.certificateChain = chain.map { .certificate($0) }
         configuration.privateKey = privateKey.map { .privateKey($0) }
         // With an RSA certificate, PyKMIP offers no other cipher that the library has. It is the last choice.
