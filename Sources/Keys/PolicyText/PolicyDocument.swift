@@ -81,6 +81,7 @@ package enum PolicyDocument {
         var members: [String: YAMLOutput] = [:]
         members["placement"] = keys.placement.map { .text($0.rawValue) }
         members["tenant"] = keys.tenant.map { .text($0.rawValue) }
+        members["mount"] = keys.mount.map { .text($0.text) }
         members["name"] = keys.name.map { .text($0.text) }
         let tags = keys.tags.map { ($0.key, YAMLOutput.text($0.value)) }
         if !tags.isEmpty { members["tags"] = .mapping(Dictionary(tags) { first, _ in first }) }

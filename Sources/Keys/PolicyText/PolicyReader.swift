@@ -60,9 +60,12 @@ struct PolicyReader {
 
     private mutating func keys(_ value: YAMLValue?) throws(DocumentError) -> KeySelector {
         guard let value else { return .any }
-        let fields = try fields(of: value, "placement", "tenant", "name", "tags")
+        let fields = try fields(of: value, "placement", "tenant", "name", "tags", "mount")
         if try value.members().isEmpty {
             try note(value.error("selects nothing; leave it out if every key of the placement is meant"))
+        }
+        let mount = try fields.optional("mount").map { (value) throws(DocumentError) in
+            try Self.parsed(value) { (text) throws(KMSError) in try MountPattern(parsing: text) }
         }
         return KeySelector(
             placement: try fields.optional("placement").map { (value) throws(DocumentError) in
@@ -71,8 +74,11 @@ struct PolicyReader {
             tenant: try fields.optional("tenant").map { (value) throws(DocumentError) in
                 try Self.parsed(value) { (text) throws(KMSError) in try TenantName(text) }
             },
+            mount: mount,
             name: try fields.optional("name").map { (value) throws(DocumentError) in
-                try Self.parsed(value) { (text) throws(KMSError) in try NamePattern(parsing: text) }
+                try Self.parsed(value) { (text) throws(KMSError) in
+                    mount == nil ? try NamePattern(parsing: text) : try NamePattern(parsingInMount: text)
+                }
             },
             tags: try fields.optional("tags").map { (value) throws(DocumentError) in try tags(value) } ?? [])
     }

@@ -28,13 +28,6 @@ package final class VaultEndpoint: HTTPService {
         }
     }
 
-    /// Where a request with a valid token leads.
-    private enum Destination {
-        case route(RouteTable.Match, Mount?)
-        case answer(HTTPResponse)
-        case unknownMount
-    }
-
     static let apiName = "vault"
     private static let ownTokenPath = ["auth", "token", "lookup-self"]
 
@@ -42,9 +35,7 @@ package final class VaultEndpoint: HTTPService {
     private let runner: CallRunner
     /// The routes of `sys/` and `auth/`.
     private let fixedRoutes: RouteTable
-    private let secretRoutes: RouteTable
-    private let transitRoutes: RouteTable
-    private let databaseRoutes: RouteTable
+    private let mountRouter: MountRouter
     private let limit = ConcurrencyLimit(total: 512, reserve: ConcurrencyLimit.Reserve(perOwner: 8, total: 768))
     private let databaseLimit = ConcurrencyLimit(total: 384, reserve: ConcurrencyLimit.Reserve(perOwner: 8, total: 512))
     /// A flood of logins leaves room for callers with a token.
@@ -58,9 +49,7 @@ package final class VaultEndpoint: HTTPService {
         self.runner = runner
         services = VaultServices(core: core, keys: keys, node: node, failures: failures)
         fixedRoutes = RouteTable(VaultRoute.auth + VaultRoute.system + VaultRoute.leases, runner: runner)
-        secretRoutes = RouteTable(VaultRoute.secrets, runner: runner)
-        transitRoutes = RouteTable(VaultRoute.transit, runner: runner)
-        databaseRoutes = RouteTable(VaultRoute.databases, runner: runner)
+        mountRouter = MountRouter(mounts: services.mounts, runner: runner)
     }
 
     /// A node that does not serve the token's placement refuses here, so that it never takes in the body.
@@ -119,14 +108,12 @@ package final class VaultEndpoint: HTTPService {
                 noteFailure(of: exchange.request, cause: "unknown or ended token")
                 throw .invalidToken
             }
-            switch try destination(of: head, for: caller) {
+            switch try destination(of: head, for: caller, isConfirmed: isConfirmed) {
             case .route(let match, let mount):
                 let request = VaultRequest(exchange, head: head, match: match, caller: caller, mount: mount)
                 run(request, within: match.route.kind == .awaitsDatabase ? databaseLimit : limit)
             case .answer(let response): exchange.respond(response)
-            case .unknownMount:
-                guard isConfirmed else { return try retryAfterQuorumRead(exchange, head: head, of: runtime) }
-                throw .noRoute(head.target.path)
+            case .afterQuorumRead: try retryAfterQuorumRead(exchange, head: head, of: runtime)
             }
         } catch {
             exchange.respond(error.response())
@@ -138,7 +125,9 @@ package final class VaultEndpoint: HTTPService {
         return token.map { VaultCaller(token: $0, secret: secret, runtime: runtime) }
     }
 
-    private func destination(of head: VaultHead, for caller: VaultCaller) throws(VaultError) -> Destination {
+    private func destination(of head: VaultHead, for caller: VaultCaller, isConfirmed: Bool) throws(VaultError)
+        -> MountRouter.Destination
+    {
         // Any use spends a wrapping token, so even one with an unknown path must reach a route.
         if caller.token.isWrapping, case .found(let match) = fixedRoutes.lookUp(.read, Self.ownTokenPath[...]) {
             return .route(match, nil)
@@ -148,49 +137,17 @@ package final class VaultEndpoint: HTTPService {
             throw VaultError(.notFound, "namespace not found: the token belongs to namespace \(caller.namespace)")
         }
         let target = head.target
-        var table = fixedRoutes
-        var segments = target.segments[...]
-        var mount: Mount?
-        if !target.isFixed {
-            mount = try reading { () throws(KMSError) in
+        guard target.isFixed else {
+            let mount = try reading { () throws(KMSError) in
                 try services.mounts.mount(holding: target.path, of: caller.tenant, at: caller.runtime)
             }
-            guard let mount else { return .unknownMount }
-            table = routes(of: mount.engine)
-            segments = segments.dropFirst(mount.path.utf8.count { $0 == UInt8(ascii: "/") } + 1)
+            return try mountRouter.destination(of: target, in: mount, for: caller, isConfirmed: isConfirmed)
         }
-        switch table.lookUp(target.method, segments) {
-        case .found(let match): return .route(match, mount)
+        switch fixedRoutes.lookUp(target.method, target.segments[...]) {
+        case .found(let match): return .route(match, nil)
         case .otherMethod: throw .unsupportedMethod
-        case .noPath:
-            if mount?.engine == .database { throw Self.noRouteOfDatabases(target.path) }
-            guard let mount, mount.engine == .secrets else { throw .noRoute(target.path) }
-            return .answer(Self.pathOfVersionOne(in: mount))
+        case .noPath: throw .noRoute(target.path)
         }
-    }
-
-    private func routes(of engine: Mount.Engine) -> RouteTable {
-        switch engine {
-        case .secrets: secretRoutes
-        case .transit: transitRoutes
-        case .database: databaseRoutes
-        }
-    }
-
-    /// Vault's clients configure connections and roles in the mount.
-    private static func noRouteOfDatabases(_ path: String) -> VaultError {
-        var error = VaultError.noRoute(path)
-        error.messages.append("this mount has only creds/ROLE: databases and roles are in claviger-database's file")
-        return error
-    }
-
-    /// Clients that take a mount for KV version 1 show this warning.
-    private static func pathOfVersionOne(in mount: Mount) -> HTTPResponse {
-        let warning =
-            "Invalid path for a versioned K/V secrets engine. Secrets are at \(mount.path)/data/PATH, and lists at "
-            + "\(mount.path)/metadata/PATH. On the command line, use `vault kv`."
-        let reply = VaultReply(.none, status: .notFound, warnings: [warning])
-        return VaultWire.response(reply.body(requestID: HTTPRequestID.random()), status: reply.status)
     }
 
     private func reading<Value>(_ read: () throws(KMSError) -> Value) throws(VaultError) -> Value {

@@ -68,7 +68,7 @@ extension GrantService {
         var page = GrantPage()
         for (index, id) in ids.enumerated() {
             if let key = runtime.view.key(id)?.key, tenant == nil || key.tenant == tenant,
-                visibility.shows(AccessTarget(key.name, tags: key.tags))
+                visibility.shows(AccessTarget(key))
             {
                 page.entries += entries(on: key, filter: filter, at: runtime)
             }

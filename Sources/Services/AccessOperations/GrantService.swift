@@ -33,7 +33,7 @@ package struct GrantService: Sendable {
             if grant.label != nil {
                 try await core.requireFeatureLevel(FeatureLevel.namedGrants, at: runtime, in: context)
             }
-            request.target = AccessTarget(key.name, tags: key.tags)
+            request.target = AccessTarget(key)
             request.context = grant.context
             for action in grant.actions where grant.isDelegated {
                 request.action = action

@@ -30,7 +30,7 @@ struct AuditVisibility: Sendable {
         }
         // A call by ciphertext that ended early has only the id of its key.
         if let key = KeyID(record.keyID).flatMap({ view.key($0) })?.key {
-            return visibility.shows(AccessTarget(key.name, tags: key.tags))
+            return visibility.shows(AccessTarget(key))
         }
         // One part of a policy's text does not tell which tenant it is about.
         guard record.action != AuditDetail.action else { return false }

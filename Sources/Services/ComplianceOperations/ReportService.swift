@@ -257,7 +257,7 @@ extension ReportSource {
         var hiddenCopies = Set(subscriptions.compactMap(\.key))
         // Grants and usage are only ever looked up for these keys.
         let shown = keys.selecting { key in
-            guard visibility.shows(AccessTarget(key.name, tags: key.tags)) else { return false }
+            guard visibility.shows(AccessTarget(key)) else { return false }
             owners.insert(key.tenant)
             sharing.formUnion(key.publications.map(\.partner))
             if let origin = key.origin { sharing.insert(origin.partner) }

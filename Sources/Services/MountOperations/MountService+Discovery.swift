@@ -5,9 +5,6 @@ package import ServiceCore
 
 /// What clients ask before they read. A caller is shown a mount if it has `manageMounts` or any right below the mount.
 extension MountService {
-    private static let keyActions =
-        Action.allCases.filter { $0.scope == .key } + [.describeKey, .listKeys, .generateRandom]
-
     /// The mount that holds the path. Only a caller with `manageMounts` gets nil for an unknown mount. The others are
     /// refused in the same way whether the mount is unknown or hidden.
     package func describe(
@@ -41,11 +38,7 @@ extension MountService {
             let runtime = try await enter(tenant, in: placement, call: &call)
             call.allow(by: "token")
             call.record.effect = .read(.listed(.visibleMounts))
-            let target = AccessTarget(placement: placement, tenant: tenant)
-            let isManager = core.permits(.manageMounts, on: target, at: runtime, in: context)
-            return try mounts(of: tenant, at: runtime).filter {
-                isManager || hasRight(below: $0, of: tenant, at: runtime, in: context)
-            }
+            return try mounts(of: tenant, at: runtime).filter { isShown($0, of: tenant, at: runtime, in: context) }
         }
     }
 
@@ -70,22 +63,5 @@ extension MountService {
         try core.requireJurisdiction(in: placement, call: &call)
         try core.requireWithinMaximumStaleness(runtime, now: monotonicNow())
         return runtime
-    }
-
-    /// Policies select keys without their mount, so a right on any key of the tenant shows each transit mount.
-    private func hasRight(
-        below mount: Mount, of tenant: TenantName, at runtime: PlacementRuntime, in context: RequestContext
-    ) -> Bool {
-        switch mount.engine {
-        case .secrets:
-            let folder = AccessTarget(placement: runtime.name, tenant: tenant, secret: mount.path + "/")
-            return core.access.allowsAny(of: ActionGroup.secrets.actions, within: folder, at: runtime, in: context)
-        case .database:
-            let folder = AccessTarget(placement: runtime.name, tenant: tenant, secret: mount.path + "/")
-            return core.access.allowsAny(of: Action.onDatabases, within: folder, at: runtime, in: context)
-        case .transit:
-            let keys = AccessTarget(placement: runtime.name, tenant: tenant)
-            return core.access.allowsAny(of: Self.keyActions, within: keys, at: runtime, in: context)
-        }
     }
 }

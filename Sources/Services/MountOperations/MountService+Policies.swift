@@ -2,16 +2,22 @@ package import KeyModel
 import KeyReplication
 import ServiceCore
 
-/// Compares the paths in policies with the mounts. A forbid that selects nothing protects nothing.
+/// Compares the selectors in policies with the mounts. A forbid that selects nothing protects nothing.
 extension MountService {
     /// Statements about these are doubtful whatever mounts there are, and the statement itself says so.
     private static let withoutSecrets = ["transit/", "sys/", "auth/"]
     private static let pageSize = 1000
 
-    /// A sentence for each statement whose path does not fit the mounts that this replica has. No right is checked.
+    /// A sentence for each statement whose selectors do not fit the mounts that this replica has. No right is checked.
     package func warnings(about policy: Policy, in placement: PlacementName) throws(KMSError) -> [String] {
         guard let runtime = core.placements[placement] else { return [] }
         var warnings: [String] = []
+        for statement in policy.statements where statement.keys.mount != nil || statement.keys.name != nil {
+            let paths = try folders(of: .transit, in: statement.tenant, at: runtime).map { String($0.dropLast()) }
+            if let warning = warning(aboutKeysOf: statement, among: paths.sorted(), at: runtime) {
+                warnings.append(warning)
+            }
+        }
         for statement in policy.statements {
             guard let path = statement.secrets?.path?.text, !Self.withoutSecrets.contains(where: path.hasPrefix) else {
                 continue

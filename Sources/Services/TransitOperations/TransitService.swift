@@ -40,6 +40,7 @@ package struct TransitService: Sendable {
     func admit(
         to name: TransitKeyName, reading consistency: Consistency, absence: String, call: inout Call
     ) async throws(KMSError) -> (runtime: PlacementRuntime, key: Key) {
+        call.keyInMount = name.target
         let admitted: (runtime: PlacementRuntime, key: Key)
         do throws(KMSError) {
             admitted = try await core.admitToKey(name.key.description, reading: consistency, call: &call)
@@ -48,6 +49,12 @@ package struct TransitService: Sendable {
         }
         if let mismatch = name.mismatch(with: admitted.key) { throw mismatch }
         return admitted
+    }
+
+    /// Checks 3 and 4 for a key that may not exist.
+    func authorize(_ name: TransitKeyName, call: inout Call) throws(KMSError) -> (target: AccessTarget, key: Key?) {
+        call.keyInMount = name.target
+        return try core.authorizeName(name.key, call: &call)
     }
 
     /// Proposes a command for an admitted call. `request` is what the idempotency key stands for.

@@ -176,8 +176,9 @@ extension Operations {
             policy.document = "# \"All\" that\nis read.\n"
             let released = Released.Policy(
                 name: policy.name, version: policy.version, statements: policy.statements, document: policy.document)
-            // The statements of the releases have no such field.
-            let text = "\(released)".split(separator: ", secrets: nil").joined()
+            // The statements of the releases have no such fields.
+            let text = "\(released)".split(separator: ", secrets: nil").joined().split(separator: ", mount: nil")
+                .joined()
             #expect(PolicyService.request(toPut: policy) == "policy\0\(text)")
         }
 

@@ -27,7 +27,7 @@ import UnaryGRPC
         """
     private static let sentence =
         "the policy: line 6: statements[0].keys.tenants: unknown field; did you mean 'tenant'? "
-        + "expected one of: placement, tenant, name, tags"
+        + "expected one of: placement, tenant, name, tags, mount"
 
     private static func request(_ document: String) -> Claviger_V1_PutPolicyRequest {
         var request = Claviger_V1_PutPolicyRequest()

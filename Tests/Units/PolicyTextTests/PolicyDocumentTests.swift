@@ -149,7 +149,7 @@ struct PolicyDocumentTests {
         (
             statement(("[use]", "[use], keys: {tenants: acme}")),
             "statements[0].keys.tenants: unknown field; did you mean 'tenant'? expected one of: placement, tenant, "
-                + "name, tags"
+                + "name, tags, mount"
         ),
         (
             statement(("[use]", "[use], key: {tenant: acme}")),

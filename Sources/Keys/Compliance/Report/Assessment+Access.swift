@@ -98,7 +98,7 @@ extension Assessment {
                 "Statements that select the key and name a use, its export, its publication or its release. Each holds "
                 + "for its own principals, actions and context; `claviger policy explain` decides one case.", of: keys
         ) { key in
-            let target = AccessTarget(key.name, tags: key.tags)
+            let target = AccessTarget(key)
             let general: [Int] = placesByTenant[nil] ?? []
             let own: [Int] = placesByTenant[key.tenant] ?? []
             let candidates = (general + own).sorted().map { relevant[$0] }
@@ -152,7 +152,10 @@ extension PolicyStatement {
 
 extension KeySelector {
     fileprivate var demands: [String] {
-        let names = [placement.map { "placement \($0)" }, tenant.map { "tenant \($0)" }, name.map { "name \($0)" }]
+        let names = [
+            placement.map { "placement \($0)" }, tenant.map { "tenant \($0)" }, mount.map { "mount \($0)" },
+            name.map { "name \($0)" },
+        ]
         return self == .any ? ["all"] : names.compactMap(\.self) + tags.map { "tag " + PairText.text($0.key, $0.value) }
     }
 }

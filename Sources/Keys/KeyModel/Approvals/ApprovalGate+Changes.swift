@@ -190,8 +190,8 @@ extension ApprovalGate {
 
     /// Tags raise rights where an allowing statement begins to speak of the key, or a forbidding one ceases to.
     private static func describe<Table: KeyTable>(_ tags: [KeyTag], on key: Key, in table: inout Table) -> [String]? {
-        let before = AccessTarget(key.name, tags: key.tags)
-        let after = AccessTarget(key.name, tags: tags)
+        let before = AccessTarget(key)
+        let after = before.tagged(tags)
         var lines: [String] = []
         for policy in table.policies() {
             for statement in policy.statements {
@@ -213,7 +213,8 @@ extension ApprovalGate {
         var text = "\(statement.id): \(statement.effect.rawValue) \(list(statement.actions.map(\.rawValue)))"
         text += " to \(list(statement.principals.map(\.text)))"
         let selectors = [
-            keys.tenant.map { "tenant \($0)" }, keys.name.map { "name \($0)" },
+            keys.tenant.map { "tenant \($0)" }, keys.mount.map { "mount \($0)" },
+            keys.name.map { "name \(keys.mount == nil ? $0.text : quoted($0.text))" },
             keys.tags.isEmpty ? nil : "tags \(describe(keys.tags))",
         ].compactMap(\.self)
         var places = selectors.isEmpty ? [] : ["on keys with \(selectors.joined(separator: ", "))"]

@@ -35,7 +35,7 @@ extension Grant {
     private func obstacle(to action: Action, on key: Key, at now: Int64, policies: CompiledPolicies) -> String? {
         if !action.hasContext, !context.isEmpty { return "call has no context" }
         var request = AccessRequest(
-            principal: principal, action: action, target: AccessTarget(key.name, tags: key.tags), context: context)
+            principal: principal, action: action, target: AccessTarget(key), context: context)
         if policies.decide(request).verdict == .forbidden { return "forbidden by a policy" }
         if isDelegated {
             request.principal = issuer

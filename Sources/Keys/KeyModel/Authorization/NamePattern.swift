@@ -1,3 +1,5 @@
+import Sovereignty
+
 /// Key parts that a selector speaks of: `*` stands for any run of bytes, also none.
 package struct NamePattern: Hashable, Sendable, CustomStringConvertible {
     package let text: String
@@ -10,6 +12,21 @@ package struct NamePattern: Hashable, Sendable, CustomStringConvertible {
                 .invalidRequest, "a name pattern has 1 to 128 characters from a-z, 0-9, '-', '.', '_' and '*'")
         }
         self.text = text
+    }
+
+    /// A pattern for the names that keys have in a transit mount, which can have more characters than a key part.
+    package init(parsingInMount text: String) throws(KMSError) {
+        guard MountPath.isKeyName(text) else { throw KMSError(.invalidRequest, MountPath.keyNameRule) }
+        self.text = text
+    }
+
+    /// What stands before the first star.
+    package var beginning: String { String(text.prefix { $0 != "*" }) }
+
+    /// Whether the pattern can match a name that begins so.
+    func canMatch(beginningWith prefix: String) -> Bool {
+        let beginning = beginning
+        return beginning.hasPrefix(prefix) || beginning != text && prefix.hasPrefix(beginning)
     }
 
     /// Whether the pattern matches the whole name.

@@ -57,6 +57,7 @@ package struct Policy: Hashable, Sendable {
             var needed = statement.actions.map(\.featureLevel).max() ?? FeatureLevel.first
             if statement.actions.count > firstWordCount { needed = max(needed, FeatureLevel.keyLifecycle) }
             if statement.secrets != nil { needed = max(needed, FeatureLevel.secretRights) }
+            if statement.keys.mount != nil { needed = max(needed, FeatureLevel.mountSelectors) }
             if needed > FeatureLevel.first { try FeatureLevel.validate(needed, inForce: level) }
         }
     }

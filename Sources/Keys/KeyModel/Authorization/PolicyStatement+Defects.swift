@@ -45,10 +45,11 @@ extension PolicyStatement {
         let own = named.filter { $0.scope != .federation }
         let whole = own.filter(selectorMisses)
         if !whole.isEmpty {
+            let selected = keys.mount == nil ? "a tenant, a name or tags" : "a mount"
             found.append(
                 defect(
-                    "has no effect on \(Self.list(whole)): it selects a tenant, a name or tags, and such calls are "
-                        + "about the whole placement"))
+                    "has no effect on \(Self.list(whole)): it selects \(selected), and such calls are about the whole "
+                        + "placement"))
         }
         let withoutContext = own.filter(conditionsMiss)
         if !withoutContext.isEmpty {
@@ -70,12 +71,17 @@ extension PolicyStatement {
             guard segments.first == "tenant" else { return false }
             return segments.count != 4 || !["user", "role", "*"].contains(segments[2])
         }
-        return idle.map {
-            defect(
-                "names \($0), which matches no user and no role: their names end in tenant/TENANT/user/NAME or "
-                    + "tenant/TENANT/role/NAME, and '*' stands for one segment",
-                isOfNamedAction: false)
+        let ofNoTenant = principals.filter { principal in
+            let segments = Array(principal.text.split(separator: "/").dropFirst(2))
+            guard segments.count == 4, segments[0] == "tenant", segments[1] != "*" else { return false }
+            return (try? TenantName(String(segments[1]))) == nil
         }
+        let predicates =
+            idle.map {
+                "names \($0), which matches no user and no role: their names end in tenant/TENANT/user/NAME or "
+                    + "tenant/TENANT/role/NAME, and '*' stands for one segment"
+            } + ofNoTenant.map { "names \($0), which matches no user and no role: a tenant's name has a-z, 0-9 and -" }
+        return predicates.map { defect($0, isOfNamedAction: false) }
     }
 
     /// Habits from Vault's policies. A secret can have such a path, so none of these is a reason for a refusal.
@@ -123,7 +129,7 @@ extension PolicyStatement {
     }
 
     private func selectorMisses(_ action: Action) -> Bool {
-        let selectsKeys = keys.tenant != nil || keys.name != nil || !keys.tags.isEmpty
+        let selectsKeys = keys.tenant != nil || keys.dividesTenant
         let isRefusedByAnyPart = effect == .forbid && action.scope == .covering
         return selectsKeys && !action.canNameKey && !isRefusedByAnyPart
     }

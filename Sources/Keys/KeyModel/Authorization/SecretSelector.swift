@@ -20,6 +20,7 @@ struct Selection: Sendable {
         var keys = statement.keys
         keys.tenant = statement.tenant
         if action.scope == .secret {
+            keys.mount = nil
             keys.name = nil
             keys.tags = []
         }
@@ -69,7 +70,7 @@ extension PolicyStatement {
         let onSecrets = firstWord { $0 == .secret }
         let onTenant = firstWord { $0 == .tenant }
         let onKeys = firstWord { $0 != .secret && $0 != .tenant }
-        let selectsSomeKeys = keys.name != nil || !keys.tags.isEmpty
+        let selectsSomeKeys = keys.dividesTenant
         if let word = onSecrets ?? onTenant, !conditions.isEmpty {
             return "\(word) has no encryption context: move it to a statement without 'when'"
         }
@@ -77,7 +78,8 @@ extension PolicyStatement {
             return "\(word) is about a whole tenant: move it to a statement that selects only a tenant"
         }
         if let word = onSecrets, selectsSomeKeys, secrets == nil || onKeys == nil {
-            return "the name and the tags in 'keys' select no secrets: move \(word) to a statement with 'secrets'"
+            let subject = keys.mount == nil ? "the name and the tags in 'keys' select" : "the mount in 'keys' selects"
+            return "\(subject) no secrets: move \(word) to a statement with 'secrets'"
         }
         guard let secrets else { return nil }
         if let word = onKeys, keys == .any || onSecrets == nil {

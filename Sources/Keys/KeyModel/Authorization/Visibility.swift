@@ -45,7 +45,7 @@ package struct Visibility: Sendable {
         }
         for key in keys {
             guard !unmatched.isEmpty else { break }
-            let target = AccessTarget(key.name, tags: key.tags)
+            let target = AccessTarget(key)
             for tenant in [nil, target.tenant] {
                 guard var selectors = unmatched.removeValue(forKey: tenant) else { continue }
                 let firstMatch = selectors.partition { $0.matches(target) }

@@ -43,3 +43,37 @@ package struct MountPath: Hashable, Sendable, CustomStringConvertible {
             }
     }
 }
+
+/// The names of keys in transit mounts.
+extension MountPath {
+    /// The mount in which a key has its own name.
+    package static let defaultTransit = "transit"
+    /// What `isKeyName` requires.
+    package static let keyNameRule =
+        "a key's name has 1 to \(longestKeyName) characters of printable ASCII, without spaces and slashes"
+    private static let longestKeyName = 256
+    /// With a hyphen and twelve digits, the third part of a key's name has 128 bytes.
+    private static let longestStem = 115
+
+    /// Whether a key can have this name in a mount.
+    package static func isKeyName(_ name: String) -> Bool {
+        NameRules.isPrintable(name, 1...longestKeyName) && !name.utf8.contains { " /".utf8.contains($0) }
+    }
+
+    /// What the third part of the name begins with for all keys of a mount.
+    package static func beginningOfKeys(in mount: String) -> String {
+        mount == defaultTransit ? "" : stem(of: "\(mount)/")
+    }
+
+    /// The text in lower case, with hyphens for the bytes that the third part of a key's name cannot have.
+    package static func stem(of text: String) -> String {
+        let bytes = text.utf8.map { byte -> UInt8 in
+            switch Unicode.Scalar(byte) {
+            case "A"..."Z": byte + 32
+            case "a"..."z", "0"..."9", ".", "_": byte
+            default: UInt8(ascii: "-")
+            }
+        }
+        return String(decoding: bytes.drop { "-._".utf8.contains($0) }.prefix(longestStem), as: UTF8.self)
+    }
+}

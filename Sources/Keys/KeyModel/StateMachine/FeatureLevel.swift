@@ -51,6 +51,8 @@ package enum FeatureLevel {
     package static let partialAnswers = codedRefusals
     /// Trails, the ledger of other histories, merges, and audit records that say what a redo must do.
     package static let markedHistories: UInt32 = 6
+    /// The selector of transit mounts in policies.
+    package static let mountSelectors = markedHistories
     /// The newest behaviour which this program knows.
     package static let highest = markedHistories
 

@@ -57,14 +57,20 @@ extension KeySelector {
             placement: proto.hasPlacement
                 ? try legal(proto.placement, PlacementName.init(_:)) : nil,
             tenant: proto.hasTenant ? try legal(proto.tenant, TenantName.init(_:)) : nil,
-            name: proto.hasName ? try legal(proto.name, NamePattern.init(parsing:)) : nil,
+            mount: proto.hasMount ? try legal(proto.mount, MountPattern.init(parsing:)) : nil,
             tags: proto.tags.map(KeyTag.init(_:)))
+        guard proto.hasName else { return }
+        name =
+            proto.hasMount
+            ? try legal(proto.name, NamePattern.init(parsingInMount:))
+            : try legal(proto.name, NamePattern.init(parsing:))
     }
 
     var proto: ProtoSelectorRow {
         var row = ProtoSelectorRow()
         if let placement { row.placement = placement.rawValue }
         if let tenant { row.tenant = tenant.rawValue }
+        if let mount { row.mount = mount.text }
         if let name { row.name = name.text }
         row.tags = tags.map(\.proto)
         return row

@@ -972,6 +972,16 @@ package nonisolated struct ProtoSelectorRow: Sendable {
 
   package var tags: [ProtoTagRow] = []
 
+  /// From feature level 6. With it, name is the key's name in the mount.
+  package var mount: String {
+    get {_mount ?? String()}
+    set {_mount = newValue}
+  }
+  /// Returns true if `mount` has been explicitly set.
+  package var hasMount: Bool {self._mount != nil}
+  /// Clears the value of `mount`. Subsequent reads from it will return its default value.
+  package mutating func clearMount() {self._mount = nil}
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -979,6 +989,7 @@ package nonisolated struct ProtoSelectorRow: Sendable {
   fileprivate var _placement: String? = nil
   fileprivate var _tenant: String? = nil
   fileprivate var _name: String? = nil
+  fileprivate var _mount: String? = nil
 }
 
 package nonisolated struct ProtoSecretSelectorRow: Sendable {
@@ -5759,7 +5770,7 @@ nonisolated extension ProtoConditionRow: SwiftProtobuf.Message, SwiftProtobuf._M
 
 nonisolated extension ProtoSelectorRow: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".SelectorRow"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}placement\0\u{1}tenant\0\u{1}name\0\u{1}tags\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}placement\0\u{1}tenant\0\u{1}name\0\u{1}tags\0\u{1}mount\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -5771,6 +5782,7 @@ nonisolated extension ProtoSelectorRow: SwiftProtobuf.Message, SwiftProtobuf._Me
       case 2: try { try decoder.decodeSingularStringField(value: &self._tenant) }()
       case 3: try { try decoder.decodeSingularStringField(value: &self._name) }()
       case 4: try { try decoder.decodeRepeatedMessageField(value: &self.tags) }()
+      case 5: try { try decoder.decodeSingularStringField(value: &self._mount) }()
       default: break
       }
     }
@@ -5793,6 +5805,9 @@ nonisolated extension ProtoSelectorRow: SwiftProtobuf.Message, SwiftProtobuf._Me
     if !self.tags.isEmpty {
       try visitor.visitRepeatedMessageField(value: self.tags, fieldNumber: 4)
     }
+    try { if let v = self._mount {
+      try visitor.visitSingularStringField(value: v, fieldNumber: 5)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -5801,6 +5816,7 @@ nonisolated extension ProtoSelectorRow: SwiftProtobuf.Message, SwiftProtobuf._Me
     if lhs._tenant != rhs._tenant {return false}
     if lhs._name != rhs._name {return false}
     if lhs.tags != rhs.tags {return false}
+    if lhs._mount != rhs._mount {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

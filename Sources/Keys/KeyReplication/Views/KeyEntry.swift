@@ -14,5 +14,5 @@ package final class KeyEntry: Sendable {
     convenience init(row: [UInt8]) throws(CodecError) { self.init(try Key(bytes: row), row: row) }
 
     /// What policies are asked about.
-    package var target: AccessTarget { AccessTarget(key.name, tags: key.tags) }
+    package var target: AccessTarget { AccessTarget(key) }
 }

@@ -64,6 +64,7 @@ struct CredentialCommand: ParsableCommand {
                         + "\(user.name) --access-key \(row.accessKeyID)`")
                 throw error
             }
+            for warning in made.warnings { Console.complain("warning: \(TerminalText.line(warning))") }
             if made.endpoints.isEmpty {
                 let remedy = vault ? "VAULT_ADDR" : "AWS_ENDPOINT_URL_KMS, or clients will call Amazon"
                 Console.complain("warning: no holder has an httpPort in the topology. Add one, and set \(remedy)")

@@ -37,6 +37,8 @@ final class AWSCall {
     private(set) var foundKeys: [NamedKey] = []
     /// The caller's name for the key that was last looked for. A denial repeats nothing else.
     private(set) var resource: String?
+    /// The keys that the caller has named and that exist, each with the right that it was needed for.
+    private(set) var namedKeys: [KeyQuestion] = []
 
     init(_ request: AWSRequest, services: AWSServices) {
         self.request = request
@@ -98,6 +100,7 @@ final class AWSCall {
             if case .alias(let alias) = identifier.name {
                 context.resolvedAliases = (context.resolvedAliases ?? [:]).merging([key.id: alias]) { $1 }
             }
+            namedKeys.append(KeyQuestion(key: key, resource: text, action: action, context: encryptionContext))
             return try note(key)
         }
         let target = AccessTarget(
@@ -153,7 +156,7 @@ final class AWSCall {
 
     /// Records the refusal, and throws it. A caller without the right on the key gets a denial instead.
     func refuse(_ named: NamedKey, with error: AWSError) async throws -> Never {
-        try await refuse(on: AccessTarget(named.key.name, tags: named.key.tags), with: error)
+        try await refuse(on: AccessTarget(named.key), with: error)
     }
 
     /// Refuses a change of a key that waits for its deletion.
@@ -169,7 +172,8 @@ final class AWSCall {
 
     func state(of key: Key) -> AWSKeyState { AWSKeyState(of: key, at: core.wallClock()) }
 
-    private func refuse(on target: AccessTarget, with refusal: AWSError) async throws -> Never {
+    /// As `refuse(_:with:)`, for a key that does not exist.
+    func refuse(on target: AccessTarget, with refusal: AWSError) async throws -> Never {
         let recorded = KMSError(refusal)
         let entries = encryptionContext.map { ContextEntry(key: $0.key, value: $0.value) }
         do throws(KMSError) {

@@ -57,11 +57,12 @@ final class AWSRequest: IncomingCall {
         do {
             return try await call.run(with: Parameters(parsing: body))
         } catch let error as AWSError {
-            failure.withLock { $0 = error }
+            let answer = call.concealing(error)
+            failure.withLock { $0 = answer }
             throw KMSError(error)
         } catch {
             let cause = error as? KMSError ?? KMSError(.internalError, "the call failed inside the node", cause: error)
-            let answer = call.translate(cause)
+            let answer = call.concealing(call.translate(cause))
             failure.withLock { $0 = answer }
             throw cause
         }

@@ -96,9 +96,7 @@ extension AWSCall {
     func translate(_ error: KMSError) -> AWSError {
         switch error.reason {
         case .keyOfCiphertextUnknown: return inaccessibleCiphertext
-        case .accessDenied(_, let action, _):
-            let isAboutCiphertext = request.operation.kind == .use && (action == .decrypt || action == .reEncryptFrom)
-            return isAboutCiphertext ? inaccessibleCiphertext : denial(of: action)
+        case .accessDenied(_, let action, _): return denial(of: action, on: resource)
         case .keyDisabled:
             return presentKey { !$0.isEnabled }.map(AWSError.disabled) ?? AWSError(.disabled, error.message)
         case .pendingDestruction, .stateForbidsChange:
@@ -109,7 +107,11 @@ extension AWSCall {
         }
     }
 
-    private func denial(of action: Action) -> AWSError {
+    /// `resource` is the caller's name for the key.
+    func denial(of action: Action, on resource: String?) -> AWSError {
+        if request.operation.kind == .use, action == .decrypt || action == .reEncryptFrom {
+            return inaccessibleCiphertext
+        }
         let name = action == .reEncryptTo && request.operation.kind == .use ? "ReEncryptTo" : request.operation.name
         return AWSError(
             .accessDenied,

@@ -60,7 +60,10 @@ extension AWSCall {
             id = try grantID(in: input)
             named = try await key(of: input)
         }
-        guard let named else { throw AWSError(.notFound, "The grant does not exist.") }
+        guard let named else {
+            let tenant = AccessTarget(placement: runtime.name, tenant: account.tenant)
+            try await refuse(on: tenant, with: AWSError(.notFound, "The grant does not exist."))
+        }
         _ = try await services.grants.retireGrant(
             id, on: named.key.name, idempotencyKey: request.idempotencyKey(), in: context)
         return .empty

@@ -114,6 +114,9 @@ package nonisolated struct Claviger_V1_CreateCredentialResponse: Sendable {
   /// Stands in place of secret_access_key for a token.
   package var token: String = String()
 
+  /// What the caller probably did not mean, a sentence each.
+  package var warnings: [String] = []
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -322,7 +325,7 @@ nonisolated extension Claviger_V1_CreateCredentialRequest: SwiftProtobuf.Message
 
 nonisolated extension Claviger_V1_CreateCredentialResponse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".CreateCredentialResponse"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}credential\0\u{3}secret_access_key\0\u{1}endpoints\0\u{1}token\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}credential\0\u{3}secret_access_key\0\u{1}endpoints\0\u{1}token\0\u{1}warnings\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -334,6 +337,7 @@ nonisolated extension Claviger_V1_CreateCredentialResponse: SwiftProtobuf.Messag
       case 2: try { try decoder.decodeSingularStringField(value: &self.secretAccessKey) }()
       case 3: try { try decoder.decodeRepeatedStringField(value: &self.endpoints) }()
       case 4: try { try decoder.decodeSingularStringField(value: &self.token) }()
+      case 5: try { try decoder.decodeRepeatedStringField(value: &self.warnings) }()
       default: break
       }
     }
@@ -356,6 +360,9 @@ nonisolated extension Claviger_V1_CreateCredentialResponse: SwiftProtobuf.Messag
     if !self.token.isEmpty {
       try visitor.visitSingularStringField(value: self.token, fieldNumber: 4)
     }
+    if !self.warnings.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.warnings, fieldNumber: 5)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -364,6 +371,7 @@ nonisolated extension Claviger_V1_CreateCredentialResponse: SwiftProtobuf.Messag
     if lhs.secretAccessKey != rhs.secretAccessKey {return false}
     if lhs.endpoints != rhs.endpoints {return false}
     if lhs.token != rhs.token {return false}
+    if lhs.warnings != rhs.warnings {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

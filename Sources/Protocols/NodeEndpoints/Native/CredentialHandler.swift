@@ -43,6 +43,7 @@ package struct CredentialHandler: NativeHandler {
         let placement = try Self.placement(of: request.scope)
         var reply = Claviger_V1_CreateCredentialResponse()
         reply.credential = try message(made.credential, in: placement)
+        reply.warnings = PolicyService(core: core).warnings(aboutNew: [reply.credential.principal], in: placement)
         if request.isToken {
             let token = try await tokens.activate(made.credential, secret: made.secret, of: request.scope, in: context)
             reply.token = token.text

@@ -197,6 +197,7 @@ package struct KeyHandler: NativeHandler {
             idempotencyKey: Array(request.idempotencyKey), in: call.context(token: request.consistencyToken))
         var reply = Claviger_V1_PolicyResponse()
         reply.policy = written.value.message(placement: request.placement, checkedBy: policies)
+        reply.policy.warnings += policies.missedObjects(of: written.value, in: request.placement)
         reply.consistencyToken = .init(written.token.encoded)
         return reply
     }

@@ -128,10 +128,16 @@ extension VaultCall {
         return VaultReply(.repeatedData(try loginMethods()))
     }
 
-    /// The login methods of the caller's tenant, as `sys/auth` has them. It checks no right.
+    /// The login methods of the caller's tenant, as `sys/auth` has them. A caller who has no right on them sees only
+    /// that of tokens.
     func loginMethods() throws -> JSON {
         let caller = try caller()
         var methods = [Self.loginMount("token", type: "token", description: "token based credentials")]
+        let tenant = AccessTarget(placement: caller.placement, tenant: caller.tenant)
+        let actions: [Action] = [.manageMounts, .createSecretId]
+        guard actions.contains(where: { core.permits($0, on: tenant, at: caller.runtime, in: context) }) else {
+            return .object(methods)
+        }
         for method in try services.logins.methods(of: caller.tenant, at: caller.runtime) {
             let definition = method.definition
             methods.append(

@@ -38,8 +38,13 @@ extension VaultError {
             self = .denied("the change waits for the approval of request \(ids); repeat the call when it is approved")
         case .accessDenied(let principal, let action, _):
             // The answer is the same for every path, so nobody can take a difference for a sign of what exists.
-            let forRSA = action == .encrypt || action == .decrypt ? ", or for an RSA key the asymmetric one" : ""
-            self = .denied("\(principal) lacks the right \(action.rawValue)\(forRSA); see `claviger policy explain`")
+            let other =
+                switch action {
+                case .encrypt, .decrypt: ", or for an RSA key the asymmetric one"
+                case .updateSecret where method == .write: ", or for a secret without a version createSecret"
+                default: ""
+                }
+            self = .denied("\(principal) lacks the right \(action.rawValue)\(other); see `claviger policy explain`")
         case .rateLimited(_, let milliseconds):
             self.init(.tooManyRequests, error.message)
             retryAfter = max(1, (milliseconds + 999) / 1000)

@@ -74,8 +74,9 @@ extension VaultCall {
         guard position < route.count else { return [] }
         let spelling = route.remove(at: position)
         let name = try? TransitKeyName(spelling, in: mount.path, of: caller.tenant, placement: caller.placement)
-        guard let key = name?.key else { return [] }
-        return met(Capability.requirements(ofKeyRoute: route), on: caller.runtime.view.target(key), by: caller)
+        guard let name else { return [] }
+        let target = caller.runtime.view.key(named: name.key)?.target ?? name.target
+        return met(Capability.requirements(ofKeyRoute: route), on: target, by: caller)
     }
 
     private func met(_ requirements: [Capability: [Action]], on target: AccessTarget, by caller: VaultCaller)

@@ -7,6 +7,9 @@ package struct TenantPrincipal: Hashable, Sendable {
     /// Credentials are for users, and logins end in roles.
     package enum Kind: String, Sendable { case user, role }
 
+    /// The kind of the resources that say which roles exist. Their names are `METHOD/ROLE`.
+    package static let kindOfRoleRows = "login-role"
+
     package let tenant: TenantName
     package let kind: Kind
     package let name: String

@@ -87,7 +87,7 @@ extension PolicyService {
             return found.key
         }
         let present = request.target.keyName.flatMap { runtime?.view.key(named: $0)?.key }
-        request.target.tags = present?.tags ?? []
+        if let present { request.target = AccessTarget(present) }
         // No statement about explaining selects single secrets, so the question requires the right for the tenant.
         var subject = request.target
         subject.secret = nil

@@ -95,11 +95,20 @@ package struct PolicyService: Sendable {
         var fields = [
             "id: \(String(reflecting: statement.id))", "effect: \(String(reflecting: statement.effect))",
             "principals: \(String(reflecting: statement.principals))",
-            "actions: \(String(reflecting: statement.actions))", "keys: \(String(reflecting: statement.keys))",
+            "actions: \(String(reflecting: statement.actions))", "keys: \(requestText(of: statement.keys))",
             "conditions: \(String(reflecting: statement.conditions))",
         ]
         if let secrets = statement.secrets { fields.append("secrets: \(String(reflecting: secrets))") }
         return "KeyModel.PolicyStatement(\(fields.joined(separator: ", ")))"
+    }
+
+    private static func requestText(of keys: KeySelector) -> String {
+        var fields = [
+            "placement: \(String(reflecting: keys.placement))", "tenant: \(String(reflecting: keys.tenant))",
+            "name: \(String(reflecting: keys.name))", "tags: \(String(reflecting: keys.tags))",
+        ]
+        if let mount = keys.mount { fields.append("mount: \(mount)") }
+        return "KeyModel.KeySelector(\(fields.joined(separator: ", ")))"
     }
 
     /// Removes a policy; `expected` is the generation that the caller saw, zero for any.
@@ -163,8 +172,8 @@ package struct PolicyService: Sendable {
     /// What is doubtful about a policy that the caller has put or read. The placement is empty for the federation.
     package func warnings(about policy: Policy, of placement: String) -> [String] {
         let ofText = PolicyDocument.warnings(about: policy, of: placement)
-        guard let name = try? PlacementName(placement) else { return ofText }
-        let found = ofText + policy.warnings(under: core.placements[name]?.view.partners ?? [])
+        guard let name = try? PlacementName(placement), let runtime = core.placements[name] else { return ofText }
+        let found = ofText + policy.warnings(under: runtime.view.partners) + missedPrincipals(of: policy, at: runtime)
         do throws(KMSError) {
             return found + (try MountService(core: core).warnings(about: policy, in: name))
         } catch {

@@ -33,7 +33,7 @@ extension AliasService {
             let visibility = core.access.visibility(of: runtime, by: .listKeys, in: context)
             let pageSize = min(max(limit, 1), Self.maximumPageSize)
             let page = try await page(of: scope, after: after, size: pageSize, at: runtime, in: context) { name, key in
-                let target = key.map { AccessTarget($0.name, tags: $0.tags) } ?? name.target(of: nil)
+                let target = key.map { AccessTarget($0) } ?? name.target(of: nil)
                 return (wanted == nil || key?.id == wanted) && isWanted(key) && visibility.shows(target)
             }
             // Each alias is decided by itself. A caller who may see none does not learn whether any exist.

@@ -118,7 +118,7 @@ package struct AliasService: Sendable {
     /// Without this check, whoever has the right on one key could redirect the callers of any other key to it.
     private func isAllowed(onKeyOf alias: Alias, in view: KeyView, call: inout Call) throws(KMSError) -> Bool {
         guard let key = view.key(alias.key)?.key else { return true }
-        return try isAllowed(AccessTarget(key.name, tags: key.tags), call: &call)
+        return try isAllowed(AccessTarget(key), call: &call)
     }
 
     /// The decision goes into the record either way.

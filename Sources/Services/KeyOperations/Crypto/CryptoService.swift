@@ -81,7 +81,13 @@ package struct CryptoService: Sendable {
     func admit(_ request: DecryptRequest, on lane: CryptoLane, call: inout Call) throws(KMSError) -> BoundVersion {
         call.record.bytesIn = UInt64(request.ciphertext.count)
         let (address, number) = try self.address(of: request)
-        let admitted = try uses.admitWithoutWaiting(address, context: request.context, on: lane, call: &call)
+        let admitted: AdmittedKey
+        do {
+            admitted = try uses.admitWithoutWaiting(address, context: request.context, on: lane, call: &call)
+        } catch {
+            let entries = request.context.map { ContextEntry(key: $0.key, value: $0.value) }
+            throw core.refusal(ofCiphertext: error, expectedOf: request.expectedKey, context: entries, call: call)
+        }
         // The owner of a copy may have versions that the copy has not heard of.
         let mayExist =
             number <= admitted.key.versions.count || admitted.key.origin != nil

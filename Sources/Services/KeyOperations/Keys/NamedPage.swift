@@ -13,7 +13,7 @@ package struct NamedPage<Item: Sendable>: Sendable {
 /// What decides whether an item is on a page.
 struct ListedName {
     let name: KeyName
-    let tags: [KeyTag]
+    let target: AccessTarget
     /// How much of a page the item takes.
     var weight = 1
 }
@@ -33,7 +33,7 @@ extension NodeCore {
         for item in all {
             let listed = describe(item)
             guard last.map({ $0 < listed.name }) ?? true, listed.name.description.utf8.starts(with: scope.prefix.utf8),
-                visibility.shows(AccessTarget(listed.name, tags: listed.tags))
+                visibility.shows(listed.target)
             else { continue }
             page.items.append(item)
             weight += listed.weight

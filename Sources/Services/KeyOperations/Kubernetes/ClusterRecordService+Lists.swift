@@ -35,7 +35,7 @@ extension ClusterRecordService {
     }
 
     /// Allows a caller who may see the records of some key, whether or not such a key exists.
-    func authorizeForAnyKey(at runtime: PlacementRuntime, call: inout Call) throws(KMSError) {
+    private func authorizeForAnyKey(at runtime: PlacementRuntime, call: inout Call) throws(KMSError) {
         let whole = AccessTarget(placement: runtime.name)
         guard core.access.allowsAny(of: Self.readingActions, within: whole, at: runtime, in: call.context) else {
             return try core.authorize(whole, call: &call)
@@ -82,7 +82,7 @@ extension NodeCore {
         guard let runtime = placements[key.placement] else { return [] }
         let records = runtime.view.clusterRecords(of: key).all
         guard !records.isEmpty,
-            permits(.getKeyUsage, on: AccessTarget(key.name, tags: key.tags), at: runtime, in: context)
+            permits(.getKeyUsage, on: AccessTarget(key), at: runtime, in: context)
         else { return [] }
         return records.map { RecordedCluster(record: $0, key: key) }
     }

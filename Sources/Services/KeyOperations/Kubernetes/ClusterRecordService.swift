@@ -76,23 +76,20 @@ package struct ClusterRecordService: Sendable {
         try KubernetesRecord.check(name: cluster)
         let runtime = try await core.enterPlacement(placement, call: &call)
         call.record.effect = .resource(.changed(.named(.clusterRecord, cluster)))
+        let denial = KMSError(
+            .permissionDenied,
+            "\(call.context.principal) lacks the right \(call.action.rawValue) on the key with the id \(id): ask an "
+                + "administrator of placement \(runtime.name) for it")
         guard let key = runtime.view.key(id)?.key else {
-            try authorizeForAnyKey(at: runtime, call: &call)
+            try core.requireRightOnSomeKey([call.action, .scheduleDestruction], concealedBy: denial, call: &call)
+            call.record.decision = .allow
             throw KMSError(reason: .notFound(.key), "placement \(runtime.name) has no key with the id \(id)")
         }
         call.record.describe(key.name)
         call.record.keyID = id.bytes
-        let target = AccessTarget(key.name, tags: key.tags)
+        let target = AccessTarget(key)
         let mayReplace = core.permits(.scheduleDestruction, on: target, at: runtime, in: call.context)
-        do {
-            try core.authorize(target, as: mayReplace ? .scheduleDestruction : nil, call: &call)
-        } catch {
-            guard case .accessDenied = error.reason else { throw error }
-            throw KMSError(
-                .permissionDenied,
-                "\(call.context.principal) lacks the right \(call.action.rawValue) on the key with the id \(id): ask "
-                    + "an administrator of placement \(runtime.name) for it")
-        }
+        try core.authorize(target, as: mayReplace ? .scheduleDestruction : nil, concealedBy: denial, call: &call)
         try await core.requireFeatureLevel(FeatureLevel.clusterRecords, at: runtime, in: call.context)
         return (runtime, key)
     }

@@ -19,7 +19,7 @@ extension KeyService {
     /// As above, for a key that the caller has just read. Nil if the caller lacks `getKeyUsage`.
     package func releases(of key: Key, in context: RequestContext) async -> [KeyUsage.Caller]? {
         guard key.isReleasable, let runtime = core.placements[key.placement] else { return [] }
-        guard core.permits(.getKeyUsage, on: AccessTarget(key.name, tags: key.tags), at: runtime, in: context) else {
+        guard core.permits(.getKeyUsage, on: AccessTarget(key), at: runtime, in: context) else {
             return nil
         }
         return await core.releases(of: key, at: runtime, in: context)

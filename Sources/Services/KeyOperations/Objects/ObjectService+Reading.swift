@@ -112,7 +112,7 @@ extension ObjectService {
         var probe = call
         do {
             try Self.requireReleasable(object, to: caller, call: &probe)
-            try core.authorize(AccessTarget(object.key.name, tags: object.key.tags), as: .releaseKey, call: &probe)
+            try core.authorize(AccessTarget(object.key), as: .releaseKey, call: &probe)
             return object.obstacleToRelease(at: call.time) == nil
         } catch {
             return false

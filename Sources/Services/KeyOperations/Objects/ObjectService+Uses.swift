@@ -19,7 +19,7 @@ extension ObjectService {
                 // Whoever chooses the IV of GCM gets the key stream of any message.
                 if cipher.aes?.iv != nil {
                     try core.authorizeAlso(
-                        AccessTarget(object.key.name, tags: object.key.tags), as: .decrypt, call: &call)
+                        AccessTarget(object.key), as: .decrypt, call: &call)
                 }
                 try cipher.requireFit(of: object.key)
                 try Self.require(

@@ -43,10 +43,15 @@ package struct ObjectService: Sendable {
     func presentObject(
         _ id: String, of tenant: TenantName, in view: KeyView, call: inout Call
     ) throws(KMSError) -> ManagedObject {
-        guard let object = try find(id, of: tenant, in: view, call: &call), object.key.isPresentObject else {
+        guard let object = try find(id, of: tenant, in: view, call: &call) else {
+            // Policies decide by the name that an object with this id would have.
+            let name = "kmip-" + id.lowercased().filter { $0 != "-" }
+            let target = AccessTarget(placement: try PlacementName(call.record.placement), tenant: tenant, key: name)
+            try core.authorize(target, concealedBy: denial(within: target, call: call), call: &call)
             throw .noObject
         }
         try authorize(object, call: &call)
+        guard object.key.isPresentObject else { throw .noObject }
         return object
     }
 
@@ -66,7 +71,17 @@ package struct ObjectService: Sendable {
     func authorize(_ object: ManagedObject, call: inout Call) throws(KMSError) {
         let action = call.action == .releaseKey && object.kind == .publicKey ? .getPublicKey : call.action
         call.record.action = action.rawValue
-        try core.authorize(AccessTarget(object.key.name, tags: object.key.tags), as: action, call: &call)
+        let target = AccessTarget(object.key)
+        try core.authorize(target, as: action, concealedBy: denial(within: target, call: call), call: &call)
+    }
+
+    /// It names neither the key nor its kind, because the caller has sent only an id.
+    private func denial(within target: AccessTarget, call: Call) -> KMSError {
+        let other = call.action == .releaseKey ? ", or getPublicKey if that is a public key" : ""
+        let tenant = AccessTarget(placement: target.placement, tenant: target.tenant)
+        return .denied(
+            call.action, on: tenant, to: call.context.principal, isKeyNamed: true,
+            detail: "it is needed for the object with this id\(other)")
     }
 }
 

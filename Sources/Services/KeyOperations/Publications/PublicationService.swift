@@ -86,7 +86,7 @@ package struct PublicationService: Sendable {
             let runtime = try await core.enter(.placement(scope.placement), reading: .quorumIfAvailable, call: &call)
             let page = try core.page(
                 of: runtime.view.publishedKeys, in: scope, after: token, size: Self.pageSize, at: runtime, call: &call
-            ) { ListedName(name: $0.name, tags: $0.tags, weight: $0.publications.count) }
+            ) { ListedName(name: $0.name, target: AccessTarget($0), weight: $0.publications.count) }
             let partners = Set(page.items.flatMap(\.publications).map(\.partner))
             let pulls = await PullSurvey.take(
                 of: partners, at: runtime, by: core, within: min(.seconds(1), context.remaining / 2))

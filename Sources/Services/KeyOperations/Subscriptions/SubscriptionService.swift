@@ -109,7 +109,10 @@ package struct SubscriptionService: Sendable {
             let page = try core.page(
                 of: runtime.view.subscriptions.map(\.name).sorted(), in: scope, after: token, size: Self.pageSize,
                 at: runtime, call: &call
-            ) { ListedName(name: $0, tags: runtime.view.subscription(named: $0)?.copy?.tags ?? []) }
+            ) { name in
+                let tags = runtime.view.subscription(named: name)?.copy?.tags ?? []
+                return ListedName(name: name, target: AccessTarget(name, tags: tags))
+            }
             return NamedPage(items: await statuses(of: page.items, at: runtime, in: context), next: page.next)
         }
     }

@@ -65,7 +65,7 @@ package struct ImportService: Sendable {
     ) async throws(KMSError) -> Written<Key> {
         try await uses.serve([.importKey, .importKey], in: context) { calls in
             let (runtime, seen) = try await core.admitToChange(of: text, expecting: expected, call: &calls[0])
-            try core.authorizeAlso(AccessTarget(seen.name, tags: seen.tags), as: .rotateKey, call: &calls[0])
+            try core.authorizeAlso(AccessTarget(seen), as: .rotateKey, call: &calls[0])
             try seen.checkTakesImportedVersion(featureLevel: runtime.view.featureLevel)
             guard algorithm == nil || algorithm == seen.algorithm else {
                 throw KMSError(

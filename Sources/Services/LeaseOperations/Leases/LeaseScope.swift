@@ -33,6 +33,13 @@ package struct LeaseScope: Hashable, Sendable {
             placement: PlacementName(parts[0]), tenant: TenantName(parts[1]), path: parts.count == 3 ? parts[2] : "")
     }
 
+    /// What policies probably call the scope, as far as that can be told without the mounts.
+    var pathAsWritten: String {
+        let segments = path.split(separator: "/")
+        guard let place = segments.dropFirst().firstIndex(of: "creds") else { return LeaseID.folder(in: path) }
+        return place + 1 == segments.count ? path + "/" : segments[...(place + 1)].joined(separator: "/")
+    }
+
     func contains(_ id: LeaseID) -> Bool {
         path.isEmpty || (id.description + "/").utf8.starts(with: (path + "/").utf8)
     }

@@ -28,7 +28,7 @@ extension LeaseService {
             if scope.path.isEmpty {
                 visibility = try table.authorizeListOfTenant(call: &call)
             } else {
-                try authorize(rightsPath(of: scope, in: table), in: table, call: &call)
+                try authorize(scope, in: table, call: &call)
                 visibility = table.visibility(to: context)
             }
             call.record.effect = .read(.listed(.leases))
@@ -36,8 +36,16 @@ extension LeaseService {
         }
     }
 
+    /// Decides about all leases of a scope, whose path in policies depends on the mounts.
+    func authorize(_ scope: LeaseScope, in table: LeaseTable, call: inout Call) throws(KMSError) {
+        let target = table.target(try rightsPath(of: scope, in: table))
+        let denial = core.denial(of: call.action, on: table.target(scope.pathAsWritten), call: call)
+        call.record.describe(target)
+        try core.authorize(target, concealedBy: denial, call: &call)
+    }
+
     /// The path or the folder that stands for all leases of the scope in policies.
-    func rightsPath(of scope: LeaseScope, in table: LeaseTable) throws(KMSError) -> String {
+    private func rightsPath(of scope: LeaseScope, in table: LeaseTable) throws(KMSError) -> String {
         guard let mount = try mounts.mount(holding: scope.path, of: table.tenant, at: table.runtime) else {
             return scope.path + "/"
         }

@@ -44,7 +44,7 @@ extension LeaseService {
             guard !scope.path.isEmpty else {
                 throw KMSError(.invalidRequest, "name at least the mount whose leases are to end, such as database")
             }
-            try authorize(rightsPath(of: scope, in: table), in: table, call: &call)
+            try authorize(scope, in: table, call: &call)
             let leases = try table.leases(prefix: scope.path).filter { scope.contains($0.id) }
             guard !leases.isEmpty || (try? DatabasePath(parsing: scope.path)) == nil else {
                 throw KMSError(

@@ -28,7 +28,8 @@ extension LoginService {
                 endedRoles = try replace(
                     name, of: tenant, with: method, document: document, at: runtime, in: &transaction)
             }
-            return (try described(name, of: tenant, at: runtime), endedRoles, Self.warnings(about: method, at: runtime))
+            let warnings = try warnings(about: method, of: tenant, at: runtime)
+            return (try described(name, of: tenant, at: runtime), endedRoles, warnings)
         }
     }
 
@@ -152,12 +153,18 @@ extension LoginService {
         return present.filter { !kept.contains($0) }
     }
 
-    private static func warnings(about method: LoginMethod, at runtime: PlacementRuntime) -> [String] {
+    private func warnings(about method: LoginMethod, of tenant: TenantName, at runtime: PlacementRuntime)
+        throws(KMSError) -> [String]
+    {
         let stored = Set(runtime.view.policies.policies.map(\.name))
-        return method.roles.flatMap { role -> [String] in
+        var warnings: [String] = []
+        var principals: [String] = []
+        for role in method.roles {
             let missing = (role.policies ?? []).filter { !stored.contains($0) }
-            return missing.map { "role \(role.name) names the policy \($0), which does not exist" }
+            warnings += missing.map { "role \(role.name) names the policy \($0), which does not exist" }
+            principals.append(try TenantPrincipal(.role, named: role.name, of: tenant).uri(in: credentials.trustDomain))
         }
+        return warnings + PolicyService(core: core).warnings(aboutNew: principals, in: runtime.name)
     }
 
     private func checkRoom(in tenant: TenantName, at runtime: PlacementRuntime) throws(KMSError) {

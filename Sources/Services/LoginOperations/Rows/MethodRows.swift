@@ -1,3 +1,4 @@
+import AccessOperations
 import ServiceCore
 
 /// The document of a login method as its author wrote it, so that approvers can compute the digest that they sign.
@@ -35,7 +36,7 @@ struct LoginKeysRow: ResourceModel {
 /// Says that a role of a method exists. It is never replaced while the role lasts, so its generation tells the role
 /// from an earlier one of the same name. Its deletion is also what a redo repeats of a put that has dropped the role.
 struct LoginRoleRow: ResourceModel {
-    static let kindName = "login-role"
+    static let kindName = TenantPrincipal.kindOfRoleRows
 
     let body = [RowWriter.format]
 

@@ -18,7 +18,7 @@ struct RowAdder: Sendable {
     func authorize(_ saved: Key, within asked: AccessTarget, in context: RequestContext) throws(KMSError) -> [String] {
         let policies = runtime.view.policies
         let decide = { (tags: [KeyTag]) in
-            core.access.decide(context.request(.restoreBackup, on: AccessTarget(saved.name, tags: tags)), by: policies)
+            core.access.decide(context.request(.restoreBackup, on: AccessTarget(saved).tagged(tags)), by: policies)
         }
         let decision = decide(runtime.view.key(saved.id)?.key.tags ?? saved.tags)
         guard decision.isAllowed, decide(saved.tags).verdict != .forbidden else {

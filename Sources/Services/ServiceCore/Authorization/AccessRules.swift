@@ -30,7 +30,8 @@ package struct AccessRules: Sendable {
         context.narrowing == nil && decide(context.request(action, on: .cluster), by: directory.policies).isAllowed
     }
 
-    /// Whether the caller may do any of these for some part of a tenant or a folder, by a policy or by a grant.
+    /// Whether the caller may do any of these for some part of a placement, a tenant, a transit mount or a folder, by a
+    /// policy or by a grant.
     package func allowsAny(
         of actions: [Action], within target: AccessTarget, at runtime: PlacementRuntime, in context: RequestContext
     ) -> Bool {
@@ -40,8 +41,12 @@ package struct AccessRules: Sendable {
         guard context.narrowing == nil, target.secret == nil else { return false }
         let now = wallClock()
         return view.grantsByKey.contains { id, grants in
-            grants.contains { $0.principal == context.principal && now < $0.expiresAt }
-                && view.key(id)?.key.tenant == target.tenant
+            let own = grants.lazy.filter { $0.principal == context.principal && now < $0.expiresAt }
+            guard own.contains(where: { $0.actions.contains(where: actions.contains) }),
+                let key = view.key(id)?.target
+            else { return false }
+            let isInTenant = target.tenant == nil || target.tenant == key.tenant
+            return isInTenant && (target.mount == nil || target.mount == key.mount)
         }
     }
 
@@ -142,8 +147,8 @@ package struct AccessRules: Sendable {
 }
 
 extension KeyView {
-    /// A key with the tags that it has now; none if it does not exist.
-    package func target(_ name: KeyName) -> AccessTarget { AccessTarget(name, tags: key(named: name)?.key.tags ?? []) }
+    /// A key with the tags and the mount that it has now; without tags if it does not exist.
+    package func target(_ name: KeyName) -> AccessTarget { key(named: name)?.target ?? AccessTarget(name, tags: []) }
 }
 
 extension RateLimit.Scope {

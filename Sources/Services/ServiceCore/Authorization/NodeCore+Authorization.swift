@@ -40,11 +40,12 @@ extension NodeCore {
 
     /// Whether `authorize` would allow the action. It leaves no record.
     package func permits(
-        _ action: Action, on target: AccessTarget, at runtime: PlacementRuntime, in context: RequestContext
+        _ action: Action, on target: AccessTarget, entries: [ContextEntry] = [], at runtime: PlacementRuntime,
+        in context: RequestContext
     ) -> Bool {
         var call = begin(action, in: context)
         call.placement = runtime
-        return (try? authorize(target, call: &call)) != nil
+        return (try? authorize(target, context: entries, call: &call)) != nil
     }
 
     /// Whether a statement forbids the action for the target or for any part of it. It leaves no record.
@@ -60,15 +61,11 @@ extension NodeCore {
     package func apply(_ decision: AccessDecision, to request: AccessRequest, call: inout Call) throws(KMSError) {
         call.record.rules = decision.statements
         call.record.decision = decision.isAllowed ? .allow : .deny
-        guard decision.isAllowed else {
-            throw KMSError.denied(
-                request.action, on: call.asSent(request.target), to: request.principal,
-                detail: Self.upgradeAdvice(for: request.action, at: call.placement))
-        }
+        guard decision.isAllowed else { throw denial(of: request.action, on: call.asSent(request.target), call: call) }
     }
 
     /// Empty unless the feature level is too low for a policy with this action.
-    private static func upgradeAdvice(for action: Action, at runtime: PlacementRuntime?) -> String {
+    static func upgradeAdvice(for action: Action, at runtime: PlacementRuntime?) -> String {
         let isNewOnKeys = action == .publishKey || action == .subscribeKey || action == .setCachePolicy
         guard action.scope == .secret || action.scope == .tenant || isNewOnKeys, let runtime,
             runtime.view.featureLevel < action.featureLevel

@@ -18,6 +18,8 @@ package struct Call: Sendable {
     package var record: AuditRecord
     /// Set where the call is to be retried after a quorum has confirmed this placement.
     package private(set) var placementToConfirm: PlacementName?
+    /// Set where the caller has named the key in a transit mount, which counts even if the key does not exist.
+    package var keyInMount: AccessTarget?
     var recordState = RecordState.unwritten
     /// Nil until the call has entered a placement, and in calls about the federation.
     var placement: PlacementRuntime?
@@ -84,6 +86,13 @@ package struct Call: Sendable {
     package func asSent(_ target: AccessTarget) -> AccessTarget {
         guard let resolvedName, target.keyName == resolvedName.key else { return target }
         return AccessTarget(resolvedName.sent, tags: [])
+    }
+
+    /// What policies are asked about for a name that the caller has sent, and the key that has it.
+    func target(_ name: KeyName, of key: Key?) -> AccessTarget {
+        if let key { return AccessTarget(key) }
+        guard let keyInMount, keyInMount.keyName == name else { return AccessTarget(name, tags: []) }
+        return keyInMount
     }
 
     mutating func note(_ name: ResolvedName) {

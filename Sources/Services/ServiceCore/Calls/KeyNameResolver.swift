@@ -39,13 +39,13 @@ extension NodeCore {
         let found = view.key(named: name)?.key
         var attempt = call
         if found == nil, let key = resolve(name, in: view, call: &attempt) {
-            let target = AccessTarget(key.name, tags: key.tags)
+            let target = AccessTarget(key)
             if (try? authorize(target, call: &attempt)) != nil {
                 call = attempt
                 return (target, key)
             }
         }
-        let target = AccessTarget(name, tags: found?.tags ?? [])
+        let target = call.target(name, of: found)
         call.record.describe(name)
         try authorize(target, call: &call)
         return (target, found)
@@ -71,10 +71,10 @@ extension NodeCore {
         through name: KeyName, in view: KeyView, context: [ContextEntry], retriesIfDenied: Bool, call: inout Call
     ) throws(KMSError) -> Key? {
         guard let key = resolve(name, in: view, call: &call) else { return nil }
-        if (try? authorize(AccessTarget(key.name, tags: key.tags), context: context, call: &call)) != nil { return key }
+        if (try? authorize(AccessTarget(key), context: context, call: &call)) != nil { return key }
         if retriesIfDenied { call.retryAfterQuorumRead(of: name.placement) }
         var asIfUnknown = call
-        try authorize(AccessTarget(name, tags: []), context: context, call: &asIfUnknown)
+        try authorize(call.target(name, of: nil), context: context, call: &asIfUnknown)
         throw KMSError.noKey(name)
     }
 

@@ -136,7 +136,7 @@ extension NodeCore {
             call.record.notes = [.call(.through(noun: "alias", name: "\(alias)"))]
         }
         if found == nil, retriesIfAbsent { call.retryAfterQuorumRead(of: runtime.name) }
-        try authorize(AccessTarget(name, tags: found?.tags ?? []), context: context, call: &call)
+        try authorize(call.target(name, of: found), context: context, call: &call)
         guard let key = found else {
             guard runtime.view.subscription(named: name) != nil else { throw KMSError.noKey(name) }
             throw KMSError(
@@ -157,7 +157,9 @@ extension NodeCore {
             guard let key = runtime.view.key(id)?.key else {
                 try requireOpen(in: runtime.view.rules.stage, call: &call)
                 call.retryAfterQuorumRead(of: runtime.name)
-                throw KMSError(reason: .keyOfCiphertextUnknown, KMSError.ciphertextRejected.message)
+                let denial = denial(of: call.action, on: AccessTarget(placement: runtime.name), call: call)
+                try requireRightOnSomeKey([call.action], concealedBy: denial, call: &call)
+                throw KMSError.keyOfCiphertextUnknown
             }
             call.record.describe(key.name)
             return (key.name, key)

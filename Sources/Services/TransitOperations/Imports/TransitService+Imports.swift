@@ -15,7 +15,7 @@ extension TransitService {
     {
         try await core.serve(.describeKey, in: context) { call in
             let runtime = try await core.enter(.newKey(name.key, tags: []), reading: .quorum, call: &call)
-            let (target, key) = try core.authorizeName(name.key, call: &call)
+            let (target, key) = try authorize(name, call: &call)
             try core.authorizeAlso(target, as: .importKey, call: &call)
             let deleted = deletedVersions(name, at: runtime)
             guard let key else { return MigratedKey(key: nil, fingerprints: [:], deletedVersions: deleted) }
@@ -38,7 +38,7 @@ extension TransitService {
         let actions: [Action] = given.versions.isEmpty ? [.importKey] : [.importKey, .importKey]
         return try await uses.serve(actions, in: context) { calls in
             let runtime = try await core.enter(.newKey(name.key, tags: []), reading: .quorum, call: &calls[0])
-            let present = try core.authorizeName(name.key, call: &calls[0]).key
+            let present = try authorize(name, call: &calls[0]).key
             try given.check()
             try given.specification.check(featureLevel: runtime.view.featureLevel)
             let written: Written<Key>
@@ -92,7 +92,7 @@ extension TransitService {
                 throw KMSError(Refusal(.keyGenerationChanged, .number(key.generation)))
             }
         } else {
-            try core.authorizeAlso(AccessTarget(key.name, tags: key.tags), as: .rotateKey, call: &calls[0])
+            try core.authorizeAlso(AccessTarget(key), as: .rotateKey, call: &calls[0])
             let versions = try await open(given, for: key.name, call: &calls[1]).versions
             let added = try await write(
                 versions, of: key.id, named: key.name, request: Self.request(versions, of: key.name),

@@ -37,7 +37,7 @@ extension TransitService {
         }
         if change.allowsDeletion == key.transit.allowsDeletion { change.allowsDeletion = nil }
         if change.rotationAge == TransitKey(key, at: runtime).rotation.age { change.rotationAge = nil }
-        let target = AccessTarget(key.name, tags: key.tags)
+        let target = AccessTarget(key)
         if change != TransitCommand.Change(origin: change.origin) {
             try core.authorizeAlso(target, as: .tagKey, call: &call)
         }
@@ -114,11 +114,11 @@ extension TransitService {
     ) throws(KMSError) -> Key {
         if isRetry, key(name, at: runtime) == nil,
             let deleted = deletedKeys(name, at: runtime).max(by: { $0.createdAt < $1.createdAt }),
-            (try? core.authorize(AccessTarget(deleted.name, tags: deleted.tags), call: &call)) != nil
+            (try? core.authorize(AccessTarget(deleted), call: &call)) != nil
         {
             return deleted
         }
-        guard let key = try core.authorizeName(name.key, call: &call).key else {
+        guard let key = try authorize(name, call: &call).key else {
             throw KMSError(reason: .notFound(.key), "could not delete the key: not found")
         }
         if let mismatch = name.mismatch(with: key) { throw mismatch }

@@ -42,7 +42,7 @@ extension TransitService {
         return try await core.serve(.createKey, in: context) { call in
             let runtime = try await core.enter(.key(.name(name.key)), reading: .quorumIfAvailable, call: &call)
             let (key, isNew) = try await findOrCreate(name, in: mount, as: request, at: runtime, call: &call)
-            let target = AccessTarget(key.name, tags: key.tags)
+            let target = AccessTarget(key)
             guard isNew || core.permits(.describeKey, on: target, at: runtime, in: context) else { return (nil, false) }
             return (await description(afterChange: key, at: runtime, call: call), isNew)
         }
@@ -56,7 +56,7 @@ extension TransitService {
         try await core.serve(.createKey, in: context) { call in
             let runtime = try await core.enter(.newKey(name.key, tags: []), call: &call)
             call.record.effect = .key(.createdForEncryption)
-            try core.authorize(AccessTarget(name.key, tags: []), as: .encrypt, context: entries, call: &call)
+            try core.authorize(name.target, as: .encrypt, context: entries, call: &call)
             return try await findOrCreate(name, in: mount, as: request, at: runtime, call: &call).key
         }
     }
@@ -66,13 +66,13 @@ extension TransitService {
         _ name: TransitKeyName, in mount: Mount, as request: Result<NewTransitKey, KMSError>,
         at runtime: PlacementRuntime, call: inout Call
     ) async throws(KMSError) -> (key: Key, isNew: Bool) {
-        var present = try core.authorizeName(name.key, call: &call).key
+        var present = try authorize(name, call: &call).key
         if present == nil {
             do throws(KMSError) {
                 return (try await write(request.get(), named: name, in: mount, at: runtime, call: &call), true)
             } catch {
                 guard error.code == .alreadyExists else { throw error }
-                present = try core.authorizeName(name.key, call: &call).key
+                present = try authorize(name, call: &call).key
                 if present == nil { throw error }
             }
         }
@@ -110,7 +110,7 @@ extension TransitService {
         _ creation: inout TransitCommand.Creation, named name: TransitKeyName, in mount: Mount, call: inout Call
     ) throws(KMSError) {
         if creation.change.rotationAge != nil {
-            try core.authorizeAlso(AccessTarget(name.key, tags: []), as: .setRotation, call: &call)
+            try core.authorizeAlso(name.target, as: .setRotation, call: &call)
         }
         try mount.requireOpen()
         creation.settings.spelling = name.spelling

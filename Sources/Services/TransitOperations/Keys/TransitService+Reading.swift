@@ -104,7 +104,7 @@ extension TransitService {
         var described = TransitKey(key, at: runtime)
         let type = key.algorithm.keyType
         guard !type.isSymmetric else { return described }
-        guard core.permits(.getPublicKey, on: AccessTarget(key.name, tags: key.tags), at: runtime, in: call.context)
+        guard core.permits(.getPublicKey, on: AccessTarget(key), at: runtime, in: call.context)
         else {
             described.publicKeys = nil
             return described
@@ -123,7 +123,7 @@ extension TransitService {
     /// The next keys that may belong to the mount; nil after the last.
     private func page(of mount: Mount, tenant: TenantName, after: KeyName?, at runtime: PlacementRuntime) -> [KeyEntry]?
     {
-        let prefix = "\(runtime.name)/\(tenant)/\(TransitKeyName.prefix(ofKeysIn: mount.path))"
+        let prefix = "\(runtime.name)/\(tenant)/\(MountPath.beginningOfKeys(in: mount.path))"
         let entries = runtime.view.keys(withPrefix: prefix, after: after, limit: Self.keysPerRead)
         return entries.isEmpty ? nil : entries
     }

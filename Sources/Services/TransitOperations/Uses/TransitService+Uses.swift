@@ -30,6 +30,7 @@ extension TransitService {
         to name: TransitKeyName, context pairs: [(key: String, value: String)] = [], call: inout Call,
         requirement: @escaping KeyUses.Requirement
     ) async throws(KMSError) -> AdmittedKey {
+        call.keyInMount = name.target
         let reference = KeyReference(name.key.description, context: pairs)
         do throws(KMSError) {
             return try await uses.admit(
@@ -53,8 +54,7 @@ extension TransitService {
             default: call.action
             }
         let detail = action == .encrypt || action == .decrypt ? "RSA keys require the asymmetric action instead" : ""
-        return .denied(
-            action, on: AccessTarget(name.key, tags: []), to: call.context.principal, isKeyNamed: true, detail: detail)
+        return .denied(action, on: name.target, to: call.context.principal, isKeyNamed: true, detail: detail)
     }
 
     /// The primary version. A caller may name it, and no other.

@@ -129,6 +129,11 @@ enum DocumentDecoders {
                     principals: [spiffe://example.org/tenant/acme/role/web]
                     actions: [secrets]
                     secrets: {tenant: acme, path: "secret/shop/*"}
+                  - id: sops
+                    effect: allow
+                    principals: [spiffe://example.org/tenant/acme/role/web]
+                    actions: [use]
+                    keys: {tenant: acme, mount: "teams/*", name: "Main*"}
                   - id: nobody
                     effect: forbid
                     principals: [spiffe://example.org/workload/old]
