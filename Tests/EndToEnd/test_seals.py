@@ -84,6 +84,6 @@ def test_a_node_starts_by_a_key_service_and_follows_its_rotation(node: SealedNod
         node.start()
         service.rotate()
         node.seal("rewrap")
-        service.destroy_old_versions()
+        service.retire_old_versions()
         node.start()
         assert node.row("kms")["keyVersion"] == "2"

@@ -20,6 +20,7 @@ from local_federation.waiting import wait_for
 
 NAME = "eu-north"
 _ADDRESS_FIELDS = {"transit": ["address"], "kmip": ["endpoint"]}
+_PLATFORM_VARIABLES = ("AWS_", "AZURE_", "GOOGLE_", "IDENTITY_", "IMDS_")
 
 
 def write_seals(path: Path, seals: Mapping[str, Any]) -> None:
@@ -85,7 +86,7 @@ class SealedNode:
         if (self.folder / "seals.yaml").exists():
             command += ["--seals", str(self.folder / "seals.yaml")]
         inherited = self._lender.programs.environment().items()
-        environment = {name: value for name, value in inherited if not name.startswith(("AWS_", "AZURE_"))}
+        environment = {name: value for name, value in inherited if not name.startswith(_PLATFORM_VARIABLES)}
         self._server = Server(command, log=log, environment=environment | self.variables)
         self._server.start(is_ready=lambda: self.metric("claviger_sealed") is not None)
         if not sealed:

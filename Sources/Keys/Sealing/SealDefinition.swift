@@ -79,7 +79,7 @@ extension SealDefinition {
         } catch {
             throw DocumentError(error.place, error.problem)
         }
-        let definitions = try parse(text, source: path)
+        let definitions = try parse(text, source: path, variables: PlatformVariable.value)
         for seal in definitions {
             guard let key = seal.keyService, !Jurisdictions.all(key.jurisdictions, in: jurisdictions) else { continue }
             throw try YAMLValue(parsing: text, source: path).error(
@@ -90,8 +90,10 @@ extension SealDefinition {
         return definitions
     }
 
-    /// Reads and checks the text of a seals file. `source` names it in errors.
-    package static func parse(_ text: String, source: String) throws(DocumentError) -> [SealDefinition] {
+    /// Reads and checks the text of a seals file. `source` names it in errors, and `variables` is the environment.
+    package static func parse(
+        _ text: String, source: String, variables: (String) -> String? = { _ in nil }
+    ) throws(DocumentError) -> [SealDefinition] {
         let seals = try YAMLValue(parsing: text, source: source).fields("seals").required("seals")
         let members = try seals.members()
         guard members.count < limit else { throw seals.error("defines more than \(limit - 1) seals") }
@@ -102,11 +104,11 @@ extension SealDefinition {
             guard ![passphraseName, developmentName].contains(name) else {
                 throw value.error("this name is reserved for a seal that the command line defines")
             }
-            return SealDefinition(name: name, source: try Self.source(value))
+            return SealDefinition(name: name, source: try Self.source(value, variables: variables))
         }
     }
 
-    private static func source(_ value: YAMLValue) throws(DocumentError) -> Source {
+    private static func source(_ value: YAMLValue, variables: (String) -> String?) throws(DocumentError) -> Source {
         let kinds = ["pkcs11", "passphraseFile", "escrow", "transit", "awsKMS", "googleKMS", "azureKeyVault", "kmip"]
         let fields = try value.fields(known: kinds)
         guard fields.members.count == 1 else {
@@ -114,7 +116,9 @@ extension SealDefinition {
         }
         if let entry = fields.optional("transit") { return .keyService(try KeyServiceKey(transit: entry)) }
         if let entry = fields.optional("awsKMS") { return .keyService(try KeyServiceKey(aws: entry)) }
-        if let entry = fields.optional("googleKMS") { return .keyService(try KeyServiceKey(google: entry)) }
+        if let entry = fields.optional("googleKMS") {
+            return .keyService(try KeyServiceKey(google: entry, variables: variables))
+        }
         if let entry = fields.optional("azureKeyVault") { return .keyService(try KeyServiceKey(azure: entry)) }
         if let entry = fields.optional("kmip") { return .keyService(try KeyServiceKey(kmip: entry)) }
         if let file = fields.optional("passphraseFile") { return .passphrase(file: try path(file)) }

@@ -18,10 +18,25 @@ package struct SealError: Error, Hashable, Sendable, CustomStringConvertible {
 
     package let code: Code
     package let description: String
+    /// How long a service has asked to be left alone.
+    package internal(set) var retryAfter: Duration?
+    /// Whether a service has answered with a reason that some services give for a wrong key or binding too.
+    var mayHideRejection = false
 
     package init(_ code: Code, _ description: String) {
         self.code = code
         self.description = description
+    }
+
+    /// Whether this is how a seal could answer a wrong binding.
+    var mayBeRejection: Bool { code == .rejected || mayHideRejection }
+
+    /// The same failure in other words.
+    func reworded(_ description: String) -> SealError {
+        var error = SealError(code, description)
+        error.retryAfter = retryAfter
+        error.mayHideRejection = mayHideRejection
+        return error
     }
 
     /// Gives the errors of files and cryptography this type.

@@ -279,11 +279,17 @@ final class HealthReporter: Sendable {
 
 extension NodeFacts.Seal {
     /// The cause of a failure stays on the machine, because it names files and devices.
-    fileprivate init(_ status: SealStatus) {
+    init(_ status: SealStatus) {
         let proof: Proof = status.proof.problem != nil ? .failed : status.proof.provedAt == nil ? .notTried : .passed
         self.init(status.name, proof: proof, isEscrow: status.kind == .escrow)
         keyVersion = status.keyVersion
         isRewrapFailing = status.rewrap.problem != nil
+        switch status.binding {
+        case .isIgnored: flaws.append(status.kind == .pkcs11 ? .tokenIgnoresBinding : .serviceIgnoresBinding)
+        case .gotNoAnswer: flaws.append(.bindingUntested)
+        case .holds, nil: break
+        }
+        if status.key?.hasGlobalEndpoint == true { flaws.append(.globalEndpoint) }
     }
 }
 

@@ -134,6 +134,9 @@ final class NodeSeals: Sendable {
             logger.warning(
                 "seal cannot follow its key's rotation",
                 metadata: [LogKey.seal: "\(name)", LogKey.errorReason: "\(problem)"])
+        case .bound:
+            logger.notice("seal is now bound to the node", metadata: [LogKey.seal: "\(name)"])
+            append([record("rewrapSeals", effect: .node(.sealBound(name)))], about: "a rewrap")
         case .replaced(let former, let version):
             logger.notice("seal rewrapped", metadata: [LogKey.seal: "\(name)", "keyVersion": "\(version)"])
             let change: NodeEffect =

@@ -7,6 +7,7 @@ import SealControl
 import Sealing
 import SwiftProtobuf
 import UnaryGRPC
+import Verification
 
 /// The seal service. It takes names only: which module is loaded and which files are read is for the seals file to say.
 struct SealHandler: AsyncUnaryService {
@@ -72,6 +73,10 @@ struct SealHandler: AsyncUnaryService {
             row.keyVersion = seal.keyVersion
             row.rewrappedAt = Self.wallClock(at: seal.rewrap.provedAt)
             row.rewrapProblem = seal.rewrap.problem?.description ?? ""
+            row.warnings = NodeFacts.Seal(seal).flaws.map { flaw in
+                let words = flaw.words(about: seal.name)
+                return "\(words.text); \(words.advice)"
+            }
             row.publicKey = Data(seal.escrow?.publicKey ?? [])
             row.wrappedRootKey = Data(seal.escrow?.rootKey ?? [])
             return row

@@ -47,6 +47,10 @@ class Request:
         return json.loads(self.body) if "json" in self.headers.get("content-type", "") and self.body else {}
 
     @property
+    def is_login(self) -> bool:
+        return self.path.endswith(("/token", "/login"))
+
+    @property
     def operation(self) -> str:
         """Returns "wrap", "unwrap", or an empty text for any other request."""
         name = self.headers.get("x-amz-target", self.path).lower()
@@ -132,7 +136,7 @@ class KeyService:
         """Returns the tokens and root keys that nodes have sent, the keys in several spellings."""
         found = {self.platform_token}
         for request in self.requests:
-            names = ("authorization", "x-vault-token", "x-amz-security-token")
+            names = ("authorization", "x-vault-token", "x-amz-security-token", "x-identity-header")
             found |= {request.headers[name].split()[-1] for name in names if name in request.headers}
             found |= {request.form.get("WebIdentityToken", ""), request.json.get("jwt", "")}
             if request.operation == "wrap":

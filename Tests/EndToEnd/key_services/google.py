@@ -2,6 +2,7 @@
 
 import base64
 import secrets
+from collections.abc import Sequence
 from pathlib import Path
 from typing import Any
 from urllib.parse import unquote
@@ -24,8 +25,13 @@ def crc32c(data: bytes) -> str:
     return str(crc ^ 0xFFFFFFFF)
 
 
-def error(code: int, status: str, message: str = "") -> Reply:
-    return Reply(code, {"error": {"code": code, "message": message, "status": status}})
+def error(code: int, status: str, message: str = "", details: Sequence[Any] = ()) -> Reply:
+    return Reply(code, {"error": {"code": code, "message": message, "status": status, "details": list(details)}})
+
+
+def unmet(*violations: str) -> Reply:
+    detail = {"@type": "type.googleapis.com/google.rpc.PreconditionFailure"}
+    return error(400, "FAILED_PRECONDITION", details=[detail | {"violations": [{"type": name} for name in violations]}])
 
 
 class Google(KeyService):
@@ -34,8 +40,12 @@ class Google(KeyService):
 
     def __init__(self, folder: Path) -> None:
         super().__init__(folder)
-        # None for a version that is destroyed. The last is the primary one.
-        self.versions: list[AESGCM | None] = []
+        # The last is the primary one.
+        self.versions: list[AESGCM] = []
+        # Google destroys a version only after a waiting period, in which it does not serve.
+        self.scheduled: set[int] = set()
+        # The metadata service of the public cloud names none.
+        self.universe = ""
         self.tokens: set[str] = set()
         self.token_seconds = 3599
         self.is_allowed = True
@@ -51,15 +61,15 @@ class Google(KeyService):
         self.versions.append(AESGCM(secrets.token_bytes(32)))
         return str(len(self.versions))
 
-    def destroy_old_versions(self) -> None:
-        self.versions[:-1] = [None] * (len(self.versions) - 1)
+    def retire_old_versions(self) -> None:
+        self.scheduled = set(range(1, len(self.versions)))
 
     def end_sessions(self) -> None:
         self.tokens.clear()
 
     def answer(self, request: Request) -> Reply:
-        if request.path == "/computeMetadata/v1/instance/service-accounts/default/token":
-            return self._token() if request.headers.get("metadata-flavor") == "Google" else Reply(403)
+        if request.path.startswith("/computeMetadata/"):
+            return self._metadata(request)
         if request.path == "/v1/token":
             return self._exchange(request.form)
         if request.headers.get("authorization", "").removeprefix("Bearer ") not in self.tokens:
@@ -79,9 +89,16 @@ class Google(KeyService):
                 return error(400, "INVALID_ARGUMENT", f"The checksum in field {name}_crc32c did not match the data.")
         return self._encrypt(request.json, *values) if operation == "encrypt" else self._decrypt(*values)
 
+    def _metadata(self, request: Request) -> Reply:
+        if request.headers.get("metadata-flavor") != "Google":
+            return Reply(403)
+        if request.path == "/computeMetadata/v1/universe/universe-domain" and self.universe:
+            return Reply(200, self.universe.encode(), {"content-type": "application/text"})
+        is_token = request.path == "/computeMetadata/v1/instance/service-accounts/default/token"
+        return self._token() if is_token else Reply(404)
+
     def _encrypt(self, body: Any, plaintext: bytes, associated: bytes) -> Reply:
-        if (key := self.versions[-1]) is None:
-            return error(400, "FAILED_PRECONDITION")
+        key = self.versions[-1]
         nonce = secrets.token_bytes(12)
         ciphertext = bytes([len(self.versions)]) + nonce + key.encrypt(nonce, plaintext, associated)
         answer = {"name": f"{KEY}/cryptoKeyVersions/{len(self.versions)}", "protectionLevel": "SOFTWARE"}
@@ -90,9 +107,9 @@ class Google(KeyService):
 
     def _decrypt(self, ciphertext: bytes, associated: bytes) -> Reply:
         try:
-            if (key := self.versions[ciphertext[0] - 1]) is None:
-                return error(400, "FAILED_PRECONDITION")
-            plaintext = key.decrypt(ciphertext[1:13], ciphertext[13:], associated)
+            if ciphertext[0] in self.scheduled:
+                return unmet("KEY_DESTROY_SCHEDULED")
+            plaintext = self.versions[ciphertext[0] - 1].decrypt(ciphertext[1:13], ciphertext[13:], associated)
         except (IndexError, InvalidTag):
             return error(400, "INVALID_ARGUMENT", "Decryption failed.")
         return Reply(200, {"plaintext": base64.b64encode(plaintext).decode(), "plaintextCrc32c": crc32c(plaintext)})
@@ -106,9 +123,9 @@ class Google(KeyService):
             "subject_token_type": "urn:ietf:params:oauth:token-type:jwt",
             "subject_token": self.platform_token,
         }
-        # The description quotes the request, as a careless server might.
-        refusal = Reply(400, {"error": "invalid_grant", "error_description": str(form)})
-        return self._token() if form == expected else refusal
+        if form.get("audience") != AUDIENCE:
+            return Reply(400, {"error": "invalid_target"})
+        return self._token() if form == expected else Reply(400, {"error": "invalid_grant"})
 
     def _token(self) -> Reply:
         token = f"ya29.{secrets.token_hex(16)}"

@@ -143,7 +143,7 @@ class Transit(KeyService):
         self.version = self.call(f"transit/keys/{self.name}/rotate")["data"]["latest_version"]
         return str(self.version)
 
-    def destroy_old_versions(self) -> None:
+    def retire_old_versions(self) -> None:
         floors = {"min_decryption_version": self.version, "min_encryption_version": self.version}
         self.call(f"transit/keys/{self.name}/config", **floors)
         self.call(f"transit/keys/{self.name}/trim", min_available_version=self.version)

@@ -76,11 +76,23 @@ def use_azure(seal, token):
     assert raises(exceptions.HttpResponseError, lambda: remote.unwrap_key(algorithm, bytes(256)))
 
 
+def use_managed_identity(seal):
+    """The variables name the fake, so the library asks no metadata service."""
+    from azure.identity import ManagedIdentityCredential
+    from msal import managed_identity
+
+    assert os.environ["IDENTITY_ENDPOINT"].startswith("http://127.0.0.1:")
+    managed_identity._supported_arc_platforms_and_their_prefixes["linux"] = seal["arcTokenDirectory"]
+    assert ManagedIdentityCredential(client_id=seal["clientID"]).get_token("https://vault.invalid/.default").token
+
+
 # This script's folder has modules with the names of the libraries.
 sys.path.pop(0)
 sys.addaudithook(refuse_other_hosts)
 ((kind, seal),) = json.loads(sys.argv[1]).items()
 os.environ["REQUESTS_CA_BUNDLE"] = seal["caFile"]
-{"googleKMS": use_google, "azureKeyVault": use_azure}[kind](
-    seal, Path(seal["tokenFile"]).read_text("utf-8-sig").strip()
-)
+if seal["credentials"] == "instance":
+    use_managed_identity(seal)
+else:
+    token = Path(seal["tokenFile"]).read_text("utf-8-sig").strip()
+    {"googleKMS": use_google, "azureKeyVault": use_azure}[kind](seal, token)

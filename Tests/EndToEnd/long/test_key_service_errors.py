@@ -26,17 +26,24 @@ def aws_error(name: str, status: int = 400) -> Reply:
 
 RETRIES = "the node retries"
 OTHER_KEY = "is not the one that sealed the node"
+UNKNOWN = "look this code up"
 # What moto, OpenBao and the fakes cannot be brought to answer.
 SCRIPTED = {
     "awsKMS": [
         (aws_error("IncorrectKeyException"), ["IncorrectKeyException", OTHER_KEY]),
         (aws_error("AccessDeniedException"), ["AccessDeniedException", "kms:Decrypt"]),
-        (aws_error("KMSInvalidStateException"), ["KMSInvalidStateException", "pending deletion"]),
+        (aws_error("KMSInvalidStateException"), ["KMSInvalidStateException", "state of", "custom key store"]),
+        (aws_error("InvalidKeyUsageException"), ["InvalidKeyUsageException", "symmetric"]),
+        (aws_error("InvalidGrantTokenException"), ["InvalidGrantTokenException", UNKNOWN]),
+        (aws_error("LimitExceededException"), ["LimitExceededException", RETRIES]),
         (aws_error("com.amazonaws.kms#ThrottlingException"), ["400 ThrottlingException", RETRIES]),
         (aws_error("KeyUnavailableException", 500), ["KeyUnavailableException", RETRIES]),
         (aws_error("InvalidSignatureException"), ["InvalidSignatureException", "clock"]),
     ],
-    "transit": [(Reply(429, {"errors": ["rate limit quota exceeded"]}), ["429", RETRIES])],
+    "transit": [
+        (Reply(400, {"errors": ["refusing to use soft-deleted key"]}), ["is soft-deleted"]),
+        (Reply(429, {"errors": ["rate limit quota exceeded"]}), ["429", RETRIES]),
+    ],
     "googleKMS": [
         (google.error(429, "RESOURCE_EXHAUSTED"), ["RESOURCE_EXHAUSTED", RETRIES]),
         (google.error(503, "UNAVAILABLE"), ["503 UNAVAILABLE", RETRIES]),
@@ -44,6 +51,10 @@ SCRIPTED = {
         (google.error(400, "INVALID_ARGUMENT", "The checksum did not match."), ["wrong checksum", RETRIES]),
         (google_denial("ACCESS_TOKEN_SCOPE_INSUFFICIENT"), ["access scope", "PERMISSION_DENIED"]),
         (google_denial("SERVICE_DISABLED"), ["enable the Cloud KMS API"]),
+        (google_denial("LOCATION_POLICY_VIOLATED"), ["LOCATION_POLICY_VIOLATED", UNKNOWN]),
+        (google.unmet("KEY_ENABLED", "EXTERNAL_NOT_FOUND"), ["EXTERNAL_NOT_FOUND", "external key manager"]),
+        (google.unmet("KEY_DISABLED"), ["is disabled; enable it"]),
+        (google.unmet(), ["must be a symmetric encryption key"]),
         (google_denial("BILLING_DISABLED"), ["enable billing"]),
         (google_denial("SECURITY_POLICY_VIOLATED"), ["VPC Service Controls"]),
         (Reply(200, {"plaintext": "AAAA", "plaintextCrc32c": "1"}), ["wrong checksum", RETRIES]),
@@ -51,6 +62,8 @@ SCRIPTED = {
     "azureKeyVault": [
         (azure.error(400, "BadParameter"), ["BadParameter", OTHER_KEY]),
         (azure.error(403, "Forbidden", "ForbiddenByFirewall"), ["ForbiddenByFirewall", "must admit the node"]),
+        (azure.error(403, "Forbidden", "ForbiddenByPolicy"), ["ForbiddenByPolicy", "access policy"]),
+        (azure.error(403, "Forbidden", "KeyOperationForbidden"), ["among its operations"]),
         (azure.error(429, "Throttled"), ["429 Throttled", RETRIES]),
         (Reply(502, b"<html>"), ["502", RETRIES]),
     ],
@@ -65,7 +78,9 @@ def test_a_node_waits_and_names_each_error_and_then_opens_by_itself(node: Node, 
     *errors, (last_reply, last_words) = SCRIPTED[service.kind]
     with answering(service, Reply(200, b"<html>")):
         node.waits_because("without a valid")
-        for reply, words in errors:
+        # The page of a proxy tells nothing about keys or rights.
+        pages = [(Reply(status, b"<html>"), [f"answers {status}", "any proxy"]) for status in (400, 403, 404)]
+        for reply, words in errors + pages:
             with answering(service, reply):
                 node.still_waits_because(*words)
         node.kill()
@@ -102,7 +117,7 @@ def test_a_missing_right_is_named_by_a_new_node_and_by_a_restarted_one(node: Nod
 @kinds()
 def test_a_refused_identity_is_named_and_its_file_is_read_anew(node: Node, service) -> None:
     source, cause = {
-        "awsKMS": ("webIdentity", "sts:AssumeRoleWithWebIdentity"),
+        "awsKMS": ("webIdentity", "an OIDC provider"),
         "transit": ("jwt", "/login refuses the node"),
         "googleKMS": ("tokenFile", "invalid_grant"),
         "azureKeyVault": ("tokenFile", "AADSTS700213"),
@@ -112,6 +127,71 @@ def test_a_refused_identity_is_named_and_its_file_is_read_anew(node: Node, servi
     node.waits_because(cause)
     service.token_file.write_text(service.platform_token)
     node.wait_until_open()
+
+
+def sts_error(code: str) -> Reply:
+    return Reply(400, f"<ErrorResponse><Error><Code>{code}</Code></Error></ErrorResponse>".encode())
+
+
+def entra_error(number: int) -> Reply:
+    return Reply(400, {"error": "invalid_client", "error_codes": [number]})
+
+
+@pytest.mark.parametrize(
+    ("service", "source", "errors"),
+    [
+        (
+            "aws",
+            "webIdentity",
+            [
+                (sts_error("AccessDenied"), "allow sts:AssumeRoleWithWebIdentity"),
+                (sts_error("ExpiredTokenException"), "has expired"),
+                (sts_error("RegionDisabledException"), "activate STS"),
+                (sts_error("IDPCommunicationError"), RETRIES),
+                (sts_error("PackedPolicyTooLarge"), UNKNOWN),
+            ],
+        ),
+        ("aws", "container", [(Reply(401), "check the token in"), (Reply(404), "needs a role")]),
+        ("google", "tokenFile", [(Reply(400, {"error": "invalid_target"}), "must exist, and be enabled")]),
+        (
+            "azure",
+            "tokenFile",
+            [
+                (entra_error(700024), "has expired"),
+                (entra_error(700016), "has no client"),
+                (entra_error(90002), "has no tenant"),
+                (entra_error(53003), UNKNOWN),
+            ],
+        ),
+    ],
+    indirect=["service"],
+)
+def test_each_refusal_of_an_issuer_has_its_own_cause(node: Node, service, source: str, errors) -> None:
+    node.configure(kms=service.seal(source))
+    node.start()
+    for reply, words in errors:
+        with answering(service, reply, when=lambda _: True):
+            assert words in node.seal("prove", check=False).text
+    # The node's log is searched for tokens when the node ends.
+    quotation = {"error": "invalid_grant", "error_description": service.platform_token}
+    with answering(service, Reply(400, quotation), when=lambda _: True):
+        assert service.platform_token not in node.seal("prove", check=False).text
+
+
+@kinds("aws")
+def test_a_role_that_does_not_trust_ec2_is_named(node: Node, service) -> None:
+    refusal = Reply(200, {"Code": "AssumeRoleUnauthorizedAccess", "Message": "no"})
+    with answering(service, refusal, when=lambda request: request.path.endswith("/default-role")):
+        node.waits_because("AssumeRoleUnauthorizedAccess", "trust policy")
+
+
+@kinds("azure")
+def test_the_advice_for_a_managed_hsm_names_its_own_role(node: Node, service) -> None:
+    node.configure(kms=service.seal(key="https://shop.managedhsm.invalid/keys/root"))
+    token = Reply(200, {"access_token": "word-of-the-hsm", "expires_in": 60})
+    service.intercept = lambda request: token if request.is_login else azure.error(403, "AccessDenied")
+    node.waits_because("Managed HSM Crypto Service Encryption User")
+    assert service.requests[0].query["resource"] == "https://managedhsm.invalid"
 
 
 @kinds(*CLASSES, "kmip")

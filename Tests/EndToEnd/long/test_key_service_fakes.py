@@ -23,6 +23,15 @@ def test_the_providers_own_library_accepts_the_fake(service) -> None:
     assert {"wrap", "unwrap"} <= {request.operation for request in service.requests}
 
 
+@kinds("azure")
+@pytest.mark.parametrize("platform", ["appService", "arc"])
+def test_microsofts_library_gets_the_token_of_a_managed_identity_from_the_fake(service, platform: str) -> None:
+    require(SDK_PYTHON)
+    seal = json.dumps(service.seal("instance", arcTokenDirectory=str(service.arc_folder)))
+    subprocess.run([SDK_PYTHON, HELPERS / "sdk_calls.py", seal], env=service.move_to(platform), check=True, timeout=180)
+    assert len(service.tokens) == 1
+
+
 @kinds("google")
 def test_no_test_can_leave_an_address_to_its_default(service, tmp_path: Path) -> None:
     for field in ("endpoint", "credentialsEndpoint"):

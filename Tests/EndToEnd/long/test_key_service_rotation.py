@@ -28,30 +28,30 @@ def test_a_node_follows_a_rotation_and_outlives_the_old_version(node: Node, serv
     version = service.rotate()
     assert re.search(rf"\bok\b.*\b{version}\b", node.seal("rewrap").text)
     assert node.metric(f'claviger_seal_key_version_info{{seal="kms",version="{version}"}}') == "1"
-    service.destroy_old_versions()
+    service.retire_old_versions()
     node.kill()
     # A node that was down during a rotation follows without a command.
     version = service.rotate()
     node.start_and_settle()
     assert node.row("kms")["keyVersion"] == version
-    service.destroy_old_versions()
+    service.retire_old_versions()
     node.start()
 
 
 @kinds(*WITH_VERSIONS)
-def test_a_version_that_is_destroyed_too_early_needs_a_running_node_or_an_escrow(node: Node, service) -> None:
+def test_a_version_that_is_retired_too_early_needs_a_running_node_or_an_escrow(node: Node, service) -> None:
     key = node.folder / "safe"
     node._lender.claviger("seal", "keygen", str(key))
     node.configure(kms=service.seal(), safe={"escrow": f"{key}.pub"})
     node.start_and_settle()
     service.rotate()
-    service.destroy_old_versions()
+    service.retire_old_versions()
     assert node.seal("prove", "kms", check=False).code == 1
     node.seal("rewrap")
     node.start_and_settle()
     node.kill()
     version = service.rotate()
-    service.destroy_old_versions()
+    service.retire_old_versions()
     node.waits_because("the version that sealed the node")
     assert "restore the previous one" not in node.problem("kms")
     node.seal("unlock", "safe", "--key", str(key))
@@ -107,7 +107,7 @@ def test_a_kill_at_each_step_of_a_rewrap_loses_no_root_key(node: Node, service, 
         first, second = node.keyrings()
         assert first == second != before[0]
         if service.kind not in ("awsKMS", "kmip"):
-            service.destroy_old_versions()
+            service.retire_old_versions()
     node.start()
 
 

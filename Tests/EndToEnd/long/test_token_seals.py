@@ -163,6 +163,17 @@ def test_a_rotation_keeps_a_keyring_readable_by_version_0_2(token: Token, releas
     token.node.start(programs=released)
 
 
+def test_a_token_that_ignores_the_iv_seals_no_new_node_and_opens_an_old_one(token: Token, released: Path) -> None:
+    node = token.node
+    token.make(CBC)
+    token.behave("ignores-iv")
+    node.start(sealed=True)
+    wait_for("the node says why", lambda: "for a wrong IV" in (node.folder / "node.log").read_text())
+    node.start(programs=released)
+    node.start()
+    assert "seal hsm opens with a wrong IV" in node.seal("prove").stderr
+
+
 @pytest.mark.parametrize("lockout", ["locked", "tpm-lockout"])
 def test_a_node_opens_by_itself_after_a_lockout(token: Token, lockout: str) -> None:
     token.make(AES)

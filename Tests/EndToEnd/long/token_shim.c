@@ -62,11 +62,22 @@ static CK_RV begin_gcm(CK_SESSION_HANDLE session, CK_MECHANISM *mechanism, CK_OB
     return real.C_EncryptInit(session, &changed, key);
 }
 
+// No product is known to do this. It is the fault that a node has to find before it depends on a token.
+static CK_MECHANISM *with_fixed_iv(CK_MECHANISM *mechanism) {
+    static CK_BYTE iv[16];
+    static CK_MECHANISM fixed = {CKM_AES_CBC, iv, sizeof iv};
+    return is("ignores-iv") && mechanism->mechanism == CKM_AES_CBC ? &fixed : mechanism;
+}
+
+static CK_RV decrypt_init(CK_SESSION_HANDLE session, CK_MECHANISM *mechanism, CK_OBJECT_HANDLE key) {
+    return real.C_DecryptInit(session, with_fixed_iv(mechanism), key);
+}
+
 static CK_RV encrypt_init(CK_SESSION_HANDLE session, CK_MECHANISM *mechanism, CK_OBJECT_HANDLE key) {
     appended = 0;
     if (is("no-encrypt")) return CKR_FUNCTION_NOT_SUPPORTED;
     if (mechanism->mechanism == CKM_AES_GCM) return begin_gcm(session, mechanism, key);
-    return real.C_EncryptInit(session, mechanism, key);
+    return real.C_EncryptInit(session, with_fixed_iv(mechanism), key);
 }
 
 static CK_RV encrypt_once(CK_SESSION_HANDLE session, CK_BYTE *in, CK_ULONG size, CK_BYTE *out, CK_ULONG *length) {
@@ -96,6 +107,7 @@ CK_RV C_GetFunctionList(CK_FUNCTION_LIST **list) {
     shim.C_GetTokenInfo = token_info;
     shim.C_Login = login;
     shim.C_EncryptInit = encrypt_init;
+    shim.C_DecryptInit = decrypt_init;
     shim.C_Encrypt = encrypt_once;
     shim.C_GetAttributeValue = attribute;
     *list = &shim;

@@ -98,6 +98,32 @@ import YAMLGuard
         #expect(pauses == [2, 4, 8, 16, 30, 30, 300, 2])
     }
 
+    @Test("A service that asks for a pause gets neither a proof nor a rewrap in it, for up to five minutes")
+    func askedPauses() {
+        let now = ContinuousClock.now
+        let pauses = [Duration.zero, .seconds(90), .seconds(86_400)].map { asked in
+            var pace = SealPace(at: now)
+            pace.noteProof(problem: .unavailable, at: now)
+            pace.postpone(by: asked, at: now)
+            return [pace.proofDue, pace.rewrapDue].map { ($0 - now).components.seconds }
+        }
+        #expect(pauses == [[2, 0], [90, 90], [300, 300]])
+    }
+
+    @Test(
+        "A pause is read in each form that providers send",
+        arguments: [
+            ("retry-after", "7", 7000), ("retry-after", "Thu, 01 Jan 1970 00:02:00 GMT", 20_000),
+            ("retry-after", "Thu, 01 Jan 1970 00:00:01 GMT", 0), ("retry-after-ms", "1500", 1500),
+            ("x-ms-retry-after-ms", "20", 20), ("x-amz-retry-after", "2500", 2500), ("retry-after", "-1", nil),
+            ("retry-after", "99999999999999999999", nil), ("retry-after", "Thu, 32 Jan 1970 00:02:00 GMT", nil),
+        ] as [(String, String, Int?)])
+    func retryAfter(name: String, value: String, milliseconds: Int?) {
+        let pause = AskedPause.duration(now: 100) { $0 == name ? value : nil }
+        let expected = milliseconds.map { Duration.milliseconds($0) }
+        #expect(pause == expected)
+    }
+
     @Test("A rewrap is due every hour, sooner after a failure, and once when the stored wrap stops opening")
     func rewraps() {
         let now = ContinuousClock.now

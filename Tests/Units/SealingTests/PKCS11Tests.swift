@@ -26,7 +26,8 @@ struct PKCS11Tests {
         let token = try node.token("hsm", key: key)
         try node.configure(["hsm": token.definition()])
         try node.start().put(epoch: 1)
-        #expect(try node.start().epochNumbers == [1])
+        let restarted = try node.start()
+        #expect(restarted.epochNumbers == [1] && restarted.keyring.status.first?.binding == .holds)
         // Magic, generation, count, name, kind and length come before the mechanism.
         #expect(try node.keyringFiles()[0][5 + 8 + 1 + 5 + 1 + 2] == mechanism)
         try token.setAway(true)
@@ -94,6 +95,8 @@ struct PKCS11Tests {
         try node.configure(["hsm": token.definition(module: link)])
         let running = try node.start()
         try FileManager.default.removeItem(atPath: link)
+        running.watch()
+        #expect(running.problem(of: "hsm")?.code == .unavailable)
         #expect(refusal { try running.keyring.rotate(removing: ["passphrase"]) } == .unavailable)
     }
 

@@ -110,6 +110,19 @@ import Verification
         #expect(complaints { $0.seals = [failed, .init("safe", proof: .passed, isEscrow: true)] } == ["failure seal"])
     }
 
+    @Test(
+        "A flaw of a seal that opens is no failure",
+        arguments: [
+            (NodeFacts.Seal.Flaw.serviceIgnoresBinding, "warning seal"), (.tokenIgnoresBinding, "warning seal"),
+            (.bindingUntested, "note seal"), (.globalEndpoint, "warning jurisdiction"),
+        ])
+    func flaws(flaw: NodeFacts.Seal.Flaw, complaint: String) {
+        var seal = NodeFacts.Seal("kms", proof: .passed)
+        seal.flaws = [flaw]
+        let found = complaints { $0.seals = [seal] }
+        #expect(found == [complaint])
+    }
+
     @Test("Every stage of an unfinished restore is a failure") func restores() {
         for stage in [NodeFacts.RestoreStage.loading, .redoing, .held, .discarding] {
             #expect(complaints { $0.placements[0].restore = stage } == ["failure restore"])

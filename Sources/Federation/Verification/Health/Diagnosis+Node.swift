@@ -121,6 +121,9 @@ extension Diagnosis {
                 .warning, .seal, node, "seal \(seal.name) cannot wrap with its key, so it cannot follow a rotation",
                 advice: "destroy no version of the key; run 'claviger seal rewrap' on the node's machine for the cause")
         }
+        for seal in seals {
+            for flaw in seal.flaws { report(flaw, of: seal.name, at: node) }
+        }
         let advice = "do not restart the node; run 'claviger seal list' on its machine to see what is wrong"
         switch (failed.isEmpty, passed.isEmpty) {
         case (true, false): add(.ok, .seal, node, "a restart would unseal with \(passed)", advice: "")

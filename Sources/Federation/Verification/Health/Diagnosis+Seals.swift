@@ -15,6 +15,45 @@ package struct AutomaticSeal: Sendable {
     }
 }
 
+extension NodeFacts.Seal.Flaw {
+    /// What is wrong with the named seal, and what to do on its node's machine.
+    package func words(about seal: String) -> (text: String, advice: String) {
+        let replace = "add another seal, and run 'claviger seal remove \(seal)'"
+        return switch self {
+        case .serviceIgnoresBinding:
+            (
+                "seal \(seal) is not bound to this node, because its key service has ignored the associated data",
+                "upgrade the service (Vault to 1.13 or later), and run 'claviger seal rewrap' on the node's machine; "
+                    + "or \(replace)"
+            )
+        case .tokenIgnoresBinding:
+            (
+                "seal \(seal) opens with a wrong IV, so an update of its token could close it",
+                "before you update the token or its module, \(replace)"
+            )
+        case .bindingUntested:
+            (
+                "seal \(seal) has not answered the test of whether it refuses a wrong binding",
+                "run 'claviger seal prove \(seal)' on the node's machine"
+            )
+        case .globalEndpoint:
+            (
+                "seal \(seal) sends the root key to a global endpoint, where TLS may end outside its jurisdictions",
+                "set the seal's endpoint to a regional one, as https://cloudkms.LOCATION.rep.googleapis.com"
+            )
+        }
+    }
+}
+
+extension Diagnosis {
+    /// A global endpoint has a check of its own, because it does not make the node's service any worse.
+    mutating func report(_ flaw: NodeFacts.Seal.Flaw, of seal: String, at node: String) {
+        let (text, advice) = flaw.words(about: seal)
+        let severity: Severity = flaw == .bindingUntested ? .note : .warning
+        add(severity, flaw == .globalEndpoint ? .jurisdiction : .seal, node, text, advice: advice)
+    }
+}
+
 /// What only a comparison of the nodes' seals shows.
 extension Diagnosis {
     /// Warns where a majority of the holders needs one key service to start.

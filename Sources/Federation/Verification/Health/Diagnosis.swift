@@ -23,7 +23,7 @@ package struct Diagnosis: Equatable, Sendable {
     package enum Check: String, Encodable, Sendable, CaseIterable {
         case node, membership, version, clock, disk, certificate, limits, seal, audit, export, kmip
         case quorum, history, remnant, serving, restore, backup, shares, destruction, schedule, lease, partner, loss
-        case recovery
+        case recovery, jurisdiction
 
         /// Whether it judges a placement's rows, so that all holders report the same.
         package var isAboutPlacement: Bool {

@@ -96,6 +96,17 @@ package struct NodeFacts: Sendable {
     package struct Seal: Sendable {
         /// What came of asking the seal for the root key.
         package enum Proof: Sendable { case passed, failed, notTried }
+        /// What is wrong with a seal that may well open the node.
+        package enum Flaw: Sendable {
+            /// The key service gives the root key to a caller who names another node, or none.
+            case serviceIgnoresBinding
+            /// The token gives the root key for another IV than the one that it was encrypted with.
+            case tokenIgnoresBinding
+            /// The test with a wrong binding got no answer.
+            case bindingUntested
+            /// TLS to the key service may end anywhere in the world.
+            case globalEndpoint
+        }
 
         let name: String
         let proof: Proof
@@ -105,6 +116,7 @@ package struct NodeFacts: Sendable {
         package var keyVersion = ""
         /// Whether the last wrap under the service's present version has failed.
         package var isRewrapFailing = false
+        package var flaws: [Flaw] = []
 
         package init(_ name: String, proof: Proof, isEscrow: Bool = false) {
             self.name = name

@@ -198,7 +198,7 @@ enum OCSFActivity: Int {
         switch effect {
         case .reportBegun, .drillReported: .create
         case .head, .detail, .gap, .unreadableChange, .resumed, .pruned, .nothingPruned, .earlyPrune, .unsealed, .seals,
-            .sealRewrapped, .sealKeyRenamed, .anomaly, .authenticationsRefused:
+            .sealRewrapped, .sealKeyRenamed, .sealBound, .anomaly, .authenticationsRefused:
             nil
         }
     }

@@ -31,24 +31,45 @@ struct AWSIssuer: Sendable {
                 "Action": "AssumeRoleWithWebIdentity", "Version": "2011-06-15", "RoleArn": role,
                 "RoleSessionName": String("claviger-\(node)".prefix(64)), "WebIdentityToken": try TokenFile.read(path),
             ])
-        guard answer.isSuccess else {
-            let code = answer.awsCode
-            if code == "Throttling" || code == "IDPCommunicationError" { throw answer.transientFailure(code: code) }
-            throw answer.refusalOfLogin(
-                code: code, "\(role) must allow sts:AssumeRoleWithWebIdentity for the token in \(path)")
-        }
+        guard answer.isSuccess else { throw Self.refusal(bySTS: answer, role: role, tokenFile: path) }
         return try lease(answer, sessionField: "SessionToken") { answer.xml[$0] }
+    }
+
+    private static func refusal(bySTS answer: ServiceAnswer, role: String, tokenFile path: String) -> SealError {
+        let code = answer.awsCode
+        let advice: String
+        switch code ?? "" {
+        case _ where answer.isTransientAtAWS: return answer.transientFailure(code: code)
+        case "AccessDenied":
+            advice = "\(role) must exist, and allow sts:AssumeRoleWithWebIdentity for the token in \(path)"
+        case "InvalidIdentityToken":
+            advice =
+                "it cannot validate the token in \(path); IAM needs an OIDC provider with the token's issuer and "
+                + "audience, and must reach that issuer's keys"
+        case "ExpiredTokenException": advice = "the token in \(path) has expired; check whatever renews that file"
+        case "IDPRejectedClaim": advice = "the issuer of the token in \(path) rejects it; get a new token"
+        case "RegionDisabledException": advice = "activate STS in this region for the role's account"
+        default: return answer.unexplainedFailure(code: code)
+        }
+        return answer.failure(.denied, code: code, advice)
     }
 
     private func askContainerAgent(at url: WebURL) throws(SealError) -> Lease<SignatureV4> {
         var request = ServiceRequest(party: "the agent for containers", url: url, authorities: key.authorities)
-        let path = key.tokenFile ?? PlatformVariable.value("AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE")
-        request.headers["authorization"] = try path.map(TokenFile.read)
+        let variable = "AWS_CONTAINER_AUTHORIZATION_TOKEN"
+        let path = key.tokenFile ?? PlatformVariable.value("\(variable)_FILE")
+        let token = if let path { try TokenFile.read(path) } else { try PlatformVariable.token(variable) }
+        request.headers["authorization"] = token
         let answer = try request.get(url.path + url.query)
-        guard answer.isSuccess else {
-            throw answer.refusalOfLogin(code: nil, "associate a role with the pod's service account, or with the task")
-        }
-        return try lease(answer, sessionField: "Token") { answer.json[$0]?.text }
+        guard !answer.isSuccess else { return try lease(answer, sessionField: "Token") { answer.json[$0]?.text } }
+        let ofToken =
+            token == nil
+            ? "name the agent's token in tokenFile, \(variable)_FILE or \(variable)"
+            : "check the token in \(path ?? variable)"
+        let ofRole = "the pod's service account, or the task, needs a role that the agent may assume"
+        // The agent of EKS passes on what its own service answers, so only 401 and 404 tell one cause.
+        let advice = [401: ofToken, 404: ofRole][answer.status] ?? "\(ofToken); also, \(ofRole)"
+        throw answer.refusalOfLogin(code: nil, advice)
     }
 
     /// IMDSv2 only, because version 1 answers any request that a process can be made to forward.
@@ -61,7 +82,8 @@ struct AWSIssuer: Sendable {
         func get(_ name: String) throws(SealError) -> ServiceAnswer {
             let answer = try request.adding(["x-aws-ec2-metadata-token": token])
                 .get("/latest/meta-data/iam/security-credentials/\(name)")
-            guard answer.isSuccess else { throw answer.refusalOfLogin(code: nil, "attach a role to the instance") }
+            if answer.status == 404 { throw answer.failure(.denied, code: nil, "attach a role to the instance") }
+            guard answer.isSuccess else { throw answer.unexplainedFailure(code: nil) }
             return answer
         }
         let roles = try get("")
@@ -69,6 +91,12 @@ struct AWSIssuer: Sendable {
         let isName = role.allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber || "+=,.@_-".contains($0)) }
         guard isName, !role.isEmpty else { throw roles.lacks("role") }
         let answer = try get(String(role))
+        // This failure comes with the status 200.
+        if let code = answer.json["Code"]?.text, code != "Success" {
+            guard code == "AssumeRoleUnauthorizedAccess" else { throw answer.unexplainedFailure(code: code) }
+            throw answer.failure(
+                .denied, code: code, "the trust policy of the role \(role) must let ec2.amazonaws.com assume it")
+        }
         return try lease(answer, sessionField: "Token") { answer.json[$0]?.text }
     }
 
@@ -79,7 +107,7 @@ struct AWSIssuer: Sendable {
             PlatformAddress.ecsAgent + $0
         }
         let text = try PlatformVariable.require(variable, unless: ofTask, field: "credentialsEndpoint")
-        guard let url = WebURL(text), PlatformAddress.isLocal(url) else {
+        guard let url = PlatformAddress.url(ofVariable: text), PlatformAddress.isLocal(url) else {
             throw SealError(
                 .denied,
                 "\(variable) names neither a loopback address nor the agent of ECS or EKS; write any other address "

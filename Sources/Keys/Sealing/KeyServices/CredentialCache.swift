@@ -19,7 +19,8 @@ struct Lease<Value: Sendable>: Sendable {
 final class CredentialCache<Value: Sendable>: Sendable {
     private let lease = Mutex<Lease<Value>?>(nil)
 
-    func forget() { lease.withLock { $0 = nil } }
+    /// Returns the credentials that were kept.
+    @discardableResult func forget() -> Value? { lease.withLock { $0.take()?.value } }
 
     /// Makes a call with credentials. If the service refuses those, it gets new ones, once.
     func call(
@@ -46,7 +47,9 @@ enum TokenFile {
 
     static func isToken(_ text: String) -> Bool { NameRules.isPrintable(text, 1...limit) }
 
-    static func read(_ path: String) throws(SealError) -> String {
+    static func read(_ path: String) throws(SealError) -> String { try read(path, limit: limit) }
+
+    static func read(_ path: String, limit: Int) throws(SealError) -> String {
         try RegularFile.check(path)
         var text = try SealError.catching { try TextFile.read(path, limit: limit, droppingMark: true) }
             .drop(while: \.isWhitespace)
@@ -72,6 +75,15 @@ enum RegularFile {
 enum PlatformVariable {
     static func value(_ name: String) -> String? {
         getenv(name).map { String(cString: $0) }.flatMap { $0.isEmpty ? nil : $0 }
+    }
+
+    /// A value that is sent in a header.
+    static func token(_ name: String) throws(SealError) -> String? {
+        guard let text = value(name) else { return nil }
+        guard TokenFile.isToken(text) else {
+            throw SealError(.denied, "the variable \(name) must contain a token on one line, and nothing else")
+        }
+        return text
     }
 
     /// The value of the seals file, or else that of the variable.

@@ -35,7 +35,8 @@ struct KMIPKeyService: KeyService {
         let ownNonce = try SealError.catching { try SystemRandom().bytes(Self.nonceSize) }
         let answer = try withSession { (session) throws(SealError) in
             try checkIsOtherFederation(in: session)
-            return try payload(of: cipherCall(.encrypt, data: plaintext, nonce: ownNonce, tag: nil), in: session)
+            let call = cipherCall(.encrypt, data: plaintext, nonce: ownNonce, tag: nil, boundTo: owner)
+            return try payload(of: call, in: session)
         }
         let nonce = try field(.ivCounterNonce, of: answer, sizes: Self.nonceSizes, default: ownNonce)
         let tag = try field(.authenticatedEncryptionTag, of: answer, sizes: Self.tagSize...Self.tagSize)
@@ -45,13 +46,13 @@ struct KMIPKeyService: KeyService {
         return ciphertext
     }
 
-    func decrypt(_ ciphertext: KeyServiceCiphertext) throws(SealError) -> [UInt8] {
+    func decrypt(_ ciphertext: KeyServiceCiphertext, boundTo owner: SealOwner?) throws(SealError) -> [UInt8] {
         var reader = ByteReader(ciphertext.bytes)
         guard let nonce = reader.field(), let tag = reader.take(Self.tagSize),
             let data = reader.take(reader.remaining)
         else { throw SealError(.rejected, SealError.foreignEntry) }
         let answer = try withSession { (session) throws(SealError) in
-            try payload(of: cipherCall(.decrypt, data: data, nonce: nonce, tag: tag), in: session)
+            try payload(of: cipherCall(.decrypt, data: data, nonce: nonce, tag: tag, boundTo: owner), in: session)
         }
         return try field(.data, of: answer, sizes: data.count...data.count)
     }
@@ -61,13 +62,15 @@ struct KMIPKeyService: KeyService {
 
     // MARK: - Messages
 
-    private func cipherCall(_ operation: KMIPOperation, data: [UInt8], nonce: [UInt8], tag: [UInt8]?) -> KMIPClientCall
-    {
+    private func cipherCall(
+        _ operation: KMIPOperation, data: [UInt8], nonce: [UInt8], tag: [UInt8]?, boundTo owner: SealOwner?
+    ) -> KMIPClientCall {
         KMIPClientCall(
             operation,
             [
                 .text(.uniqueIdentifier, key.name), Self.parameters, .bytes(.data, data),
-                .bytes(.ivCounterNonce, nonce), .bytes(.authenticatedEncryptionAdditionalData, owner.binding),
+                .bytes(.ivCounterNonce, nonce),
+                owner.map { .bytes(.authenticatedEncryptionAdditionalData, $0.binding) },
                 tag.map { .bytes(.authenticatedEncryptionTag, $0) },
             ])
     }
@@ -122,7 +125,10 @@ struct KMIPKeyService: KeyService {
         let isDecrypt = operation == .decrypt
         func error(_ code: SealError.Code, _ advice: String) -> SealError {
             let name = reason?.name ?? "an unknown reason"
-            return SealError(code, "\(place) answers \(operation.name) with \(name): \(advice)")
+            var error = SealError(code, "\(place) answers \(operation.name) with \(name): \(advice)")
+            // Servers differ in the reason that they give for a wrong tag.
+            error.mayHideRejection = isDecrypt && code == .unavailable
+            return error
         }
         switch reason {
         case .cryptographicFailure where isDecrypt: return error(.rejected, SealError.otherKeyOrOwner)

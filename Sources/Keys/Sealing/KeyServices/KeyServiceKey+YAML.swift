@@ -65,16 +65,33 @@ extension KeyServiceKey {
         try self.init(.aws(key), name: entry.key, credentialsEndpoint: issuer, entry)
     }
 
-    init(google value: YAMLValue) throws(DocumentError) {
-        let entry = try Entry(value, adding: ["audience"])
+    init(google value: YAMLValue, variables: (String) -> String?) throws(DocumentError) {
+        let entry = try Entry(value, adding: ["audience", "universeDomain"])
         let parts = entry.key.split(separator: "/", omittingEmptySubsequences: false)
-        // The ID of an older project begins with its domain and a colon.
+        // A project's ID may begin with a domain or with the word of a sovereign cloud, and a colon.
         guard parts.count == 8,
             [0, 2, 4, 6].map({ parts[$0] }) == ["projects", "locations", "keyRings", "cryptoKeys"],
             parts.allSatisfy({ Entry.isWord($0.filter { $0 != ":" }) })
         else {
             throw entry.keyValue.error(
                 "expected a key without a version, as projects/PROJECT/locations/LOCATION/keyRings/RING/cryptoKeys/KEY")
+        }
+        let sign = GoogleUniverse.Sign(project: String(parts[1]), location: String(parts[3]))
+        let declared = try entry.universe(fitting: sign)
+        // Google's own clients read this variable. It only chooses defaults, so it overrules nothing that is written.
+        let ofPlatform = variables("GOOGLE_CLOUD_UNIVERSE_DOMAIN").flatMap { GoogleUniverse($0) }
+        let standard = declared ?? [ofPlatform, .ofPublic].compactMap(\.self).first(where: sign.allows)
+        func address(_ name: String, service: String) throws(DocumentError) -> WebURL {
+            guard standard != nil || entry.fields.optional(name) != nil else {
+                throw entry.keyValue.error(
+                    "this key is in a sovereign cloud; write that cloud's domain into the field 'universeDomain'")
+            }
+            let url = try entry.url(name, default: standard.map { "https://\(service).\($0.domain)" })
+            guard let other = GoogleUniverse(of: url), !sign.allows(other) || other != declared ?? other else {
+                return url
+            }
+            throw try entry.fields.required(name).error(
+                "this address belongs to the universe \(other.domain), and the key is in another one; remove the field")
         }
         let issuer: WebURL
         switch try entry.fields.required("credentials").word(PlatformCredentials.self) {
@@ -83,16 +100,17 @@ extension KeyServiceKey {
             issuer = try entry.metadataURL()
         case .tokenFile:
             try entry.check(requires: ["audience", "tokenFile"])
-            issuer = try entry.url("credentialsEndpoint", default: "https://sts.googleapis.com")
+            issuer = try address("credentialsEndpoint", service: "sts")
         }
+        let endpoint = try address("endpoint", service: "cloudkms")
         let key = GoogleKey(
-            endpoint: try entry.url("endpoint", default: "https://cloudkms.googleapis.com"),
-            location: String(parts[3]), audience: try entry.printable("audience"))
+            endpoint: endpoint, location: String(parts[3]), universe: declared ?? GoogleUniverse(of: endpoint),
+            audience: try entry.printable("audience"))
         try self.init(.google(key), name: entry.key, credentialsEndpoint: issuer, entry)
     }
 
     init(azure value: YAMLValue) throws(DocumentError) {
-        let entry = try Entry(value, adding: ["tenant", "clientID"])
+        let entry = try Entry(value, adding: ["tenant", "clientID", "arcTokenDirectory"])
         let url = WebURL(entry.key)
         let path = url?.path.split(separator: "/") ?? []
         guard let url, url.usesTLS, url.query.isEmpty, HostKind(url.host) == .name, url.host.contains("."),
@@ -100,23 +118,27 @@ extension KeyServiceKey {
         else {
             throw entry.keyValue.error("expected a key without a version, as https://VAULT.vault.azure.net/keys/NAME")
         }
-        let key = AzureKey(
-            endpoint: try entry.url("endpoint", default: url.origin),
-            credentials: try entry.fields.required("credentials").word(), vault: url.host.lowercased(),
-            key: String(path[1]), tenant: try entry.words("tenant"), clientID: try entry.words("clientID"))
+        let credentials = try entry.fields.required("credentials").word(PlatformCredentials.self)
+        let vault = url.host.lowercased()
         let issuer: WebURL
-        switch key.credentials {
+        switch credentials {
         case .instance:
             try entry.check(forbids: ["tenant", "tokenFile"])
             issuer = try entry.metadataURL()
         case .tokenFile:
+            try entry.check(forbids: ["arcTokenDirectory"])
             let authorities = [
                 ".azure.net": "https://login.microsoftonline.com", ".azure.cn": "https://login.chinacloudapi.cn",
                 ".usgovcloudapi.net": "https://login.microsoftonline.us",
             ]
-            let authority = authorities.first { key.vault.hasSuffix($0.key) }?.value
+            let authority = authorities.first { vault.hasSuffix($0.key) }?.value
             issuer = try entry.url("credentialsEndpoint", default: authority)
         }
+        let key = AzureKey(
+            endpoint: try entry.url("endpoint", default: url.origin), credentials: credentials, vault: vault,
+            key: String(path[1]), tenant: try entry.words("tenant"), clientID: try entry.words("clientID"),
+            writtenIssuer: entry.fields.optional("credentialsEndpoint") == nil ? nil : issuer,
+            arcTokenDirectory: try entry.path("arcTokenDirectory") ?? "/var/opt/azcmagent/tokens")
         try self.init(.azure(key), name: "https://\(key.vault)/keys/\(key.key)", credentialsEndpoint: issuer, entry)
     }
 
@@ -211,6 +233,18 @@ private struct Entry {
             HostPort.isHost(address.host)
         else { throw value.error("expected an address as HOST:PORT, such as kmip.example:5696 or [::1]:5696") }
         return address
+    }
+
+    /// The universe that the field or the key's name tells.
+    func universe(fitting sign: GoogleUniverse.Sign) throws(DocumentError) -> GoogleUniverse? {
+        guard let value = fields.optional("universeDomain") else {
+            return if case .sovereign(let known) = sign { known } else { nil }
+        }
+        guard let universe = GoogleUniverse(try Self.printable(value)) else {
+            throw value.error("expected a domain without a scheme, such as s3nsapis.fr")
+        }
+        guard sign.allows(universe) else { throw value.error("the key's name shows that it is in another universe") }
+        return universe
     }
 
     func metadataURL() throws(DocumentError) -> WebURL {

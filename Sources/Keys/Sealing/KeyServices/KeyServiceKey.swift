@@ -44,6 +44,11 @@ package struct KeyServiceKey: Hashable, Sendable {
         }
     }
 
+    /// Whether TLS to the service may end anywhere in the world.
+    package var hasGlobalEndpoint: Bool {
+        if case .google(let key) = service { GoogleUniverse.isGlobal(key.endpoint) } else { false }
+    }
+
     /// The file that lets its reader call the service as this node, if the seals file names one.
     var secretFile: String? {
         if case .kmip(let key) = service { key.keyFile } else { tokenFile }
@@ -96,6 +101,8 @@ struct AWSKey: Hashable, Sendable {
 struct GoogleKey: Hashable, Sendable {
     let endpoint: WebURL
     let location: String
+    /// The universe that the key is in. Nil if neither the key nor its endpoint tells.
+    let universe: GoogleUniverse?
     /// The provider of a workload identity pool. Nil for the credentials of the instance.
     let audience: String?
 }
@@ -109,6 +116,13 @@ struct AzureKey: Hashable, Sendable {
     let key: String
     let tenant: String?
     let clientID: String?
+    /// The `credentialsEndpoint`, if the seals file has one.
+    let writtenIssuer: WebURL?
+    /// Where the agent of Azure Arc puts the secrets of its challenges.
+    let arcTokenDirectory: String
+
+    /// A Managed HSM has roles of its own, which are assigned in the HSM itself.
+    var isManagedHSM: Bool { vault.split(separator: ".").dropFirst().first == "managedhsm" }
 
     /// What tokens are for. A challenge could name another service, and so get a token for that.
     var resource: String { "https://\(vault.drop { $0 != "." }.dropFirst())" }
@@ -135,6 +149,13 @@ enum PlatformAddress {
     static let ecsAgent = "http://169.254.170.2"
     private static let hosts = ["169.254.169.254", "169.254.170.2", "169.254.170.23"]
     private static let hostsOfIPv6 = ["fd00:ec2::254", "fd00:ec2::23", "fd20:ce::254"]
+
+    /// Reads an address that a platform has put into a variable. Platforms write `localhost`, which is not looked up.
+    static func url(ofVariable text: String) -> WebURL? {
+        guard let url = WebURL(text) else { return nil }
+        guard url.host.lowercased() == "localhost", !url.usesTLS else { return url }
+        return WebURL("http://127.0.0.1:\(url.port)\(url.path)\(url.query)")
+    }
 
     /// Whether a request to it stays on the machine or its platform.
     static func isLocal(_ url: WebURL) -> Bool {

@@ -3,9 +3,10 @@ import KeyCrypto
 
 /// The wire protocol of one key service. Calls block.
 protocol KeyService: Sendable {
-    /// Encrypts under the present version of the key.
+    /// Encrypts under the present version of the key, and binds the result to the node.
     func encrypt(_ plaintext: [UInt8]) throws(SealError) -> KeyServiceCiphertext
-    func decrypt(_ ciphertext: KeyServiceCiphertext) throws(SealError) -> [UInt8]
+    /// Passes no binding if `owner` is nil.
+    func decrypt(_ ciphertext: KeyServiceCiphertext, boundTo owner: SealOwner?) throws(SealError) -> [UInt8]
     /// Has the next call get new credentials.
     func forgetCredentials()
 }
@@ -74,6 +75,13 @@ package struct SealOwner: Sendable {
     }
 
     var binding: [UInt8] { Array("claviger/root key/1/\(cluster)/\(node)".utf8) }
+
+    /// An owner that no node is. The name tells the readers of a provider's log why the call was refused.
+    var stranger: SealOwner {
+        var other = self
+        other.node += ".wrong-binding-test"
+        return other
+    }
 }
 
 /// A key in a key service as a seal.
@@ -81,10 +89,12 @@ struct KeyServiceProvider: SealProvider {
     private let key: KeyServiceKey
     private let service: any KeyService
     private let data: String
+    private let owner: SealOwner
 
     init(_ key: KeyServiceKey, settings: SealSettings) {
         self.key = key
         data = settings.data
+        owner = settings.owner
         service =
             switch key.service {
             case .transit(let own): TransitService(key, own, owner: settings.owner)
@@ -108,22 +118,53 @@ struct KeyServiceProvider: SealProvider {
     }
 
     func unwrap(_ wrapped: WrappedRoot) throws(SealError) -> SharedSecret? {
+        // A start has no token, and one that is kept outlives the identity that it was issued to.
+        if wrapped.isStored { service.forgetCredentials() }
+        return try open(wrapped).root
+    }
+
+    func isBound(_ wrapped: WrappedRoot) throws(SealError) -> Bool {
+        do throws(SealError) {
+            if wrapped.isRootKey(try decrypt(wrapped, boundTo: owner.stranger)) { return false }
+        } catch {
+            // A policy that requires the binding denies a wrong one.
+            guard error.mayBeRejection || error.code == .denied else { throw error }
+        }
+        // A refusal shows something only if the service gives the root key right after it.
+        return try open(wrapped).tookBinding
+    }
+
+    func reset() { service.forgetCredentials() }
+
+    /// A service that ignored the binding when it wrapped rejects that binding after its upgrade. So a stored wrap is
+    /// also tried without one, which opens no wrap that is bound to any node.
+    private func open(_ wrapped: WrappedRoot) throws(SealError) -> (root: SharedSecret, tookBinding: Bool) {
+        do throws(SealError) {
+            return (try decrypt(wrapped, boundTo: owner), true)
+        } catch {
+            guard wrapped.isStored, error.mayBeRejection, let root = try? decrypt(wrapped, boundTo: nil),
+                wrapped.isRootKey(root)
+            else { throw error }
+            return (root, false)
+        }
+    }
+
+    private func decrypt(_ wrapped: WrappedRoot, boundTo owner: SealOwner?) throws(SealError) -> SharedSecret {
         guard let wrap = KeyServiceWrap(wrapped.bytes) else {
             throw SealError(.rejected, SealError.foreignEntry)
         }
         var plaintext: [UInt8]
         do throws(SealError) {
-            plaintext = try service.decrypt(wrap.ciphertext)
+            plaintext = try service.decrypt(wrap.ciphertext, boundTo: owner)
         } catch {
             // A right on a misspelt key would not help, though that is what the service asks for.
             guard error.code == .denied, !wrap.isUnder(key) else { throw error }
-            throw SealError(.denied, "\(SealError.otherKeyInSealsFile), or another address for it; \(error)")
+            throw error.reworded("\(SealError.otherKeyInSealsFile), or another address for it; \(error)")
         }
+        defer { plaintext.wipe() }
         guard plaintext.count == KeyringFile.rootKeySize else { throw SealError(.rejected, SealError.otherKeyOrOwner) }
         return try SealError.catching { SharedSecret(try SecretBytes(wiping: &plaintext)) }
     }
-
-    func reset() { service.forgetCredentials() }
 }
 
 extension KeyServiceKey {

@@ -1,6 +1,8 @@
 import FoundationEssentials
+import Glibc
 import HTTPClient
 import KeyFormats
+import NIOHTTP1
 import StrictJSON
 
 /// The answer of a key service or of an issuer of credentials. Its text may quote the request, so errors show only its
@@ -9,13 +11,15 @@ struct ServiceAnswer {
     /// Who has answered, for errors.
     let place: String
     let status: Int
+    let headers: HTTPHeaders
     let body: [UInt8]
     /// `null` unless the body is JSON.
     let json: JSON
 
-    init(place: String, status: Int, body: [UInt8]) {
+    init(place: String, status: Int, headers: HTTPHeaders, body: [UInt8]) {
         self.place = place
         self.status = status
+        self.headers = headers
         self.body = body
         json = (try? JSON(parsing: body)) ?? .null
     }
@@ -47,7 +51,19 @@ struct ServiceAnswer {
             character.isASCII && (character.isLetter || character.isNumber || "_ ".contains(character))
         }
         let shown = code.flatMap { (1...64).contains($0.count) && $0.allSatisfy(isPlain) ? " \($0)" : nil } ?? ""
-        return SealError(kind, "\(place) answers \(status)\(shown): \(advice)")
+        var error = SealError(kind, "\(place) answers \(status)\(shown): \(advice)")
+        error.retryAfter = AskedPause.duration(now: Int64(time(nil))) { headers.first(name: $0) }
+        return error
+    }
+
+    /// The error for an answer whose cause the node does not know. A guess would send people the wrong way.
+    func unexplainedFailure(code: String?) -> SealError {
+        guard !isTransient else { return transientFailure(code: code) }
+        let advice =
+            code == nil
+            ? "this is no error that the service documents; check the address, and any proxy before it"
+            : "look this code up in the provider's documentation, and the call in its log"
+        return failure(.denied, code: code, advice)
     }
 
     func transientFailure(code: String?) -> SealError {
@@ -64,7 +80,10 @@ struct ServiceAnswer {
 
     /// The access token in an answer of OAuth 2.0. Azure's metadata service writes its lifetime as a string.
     func accessToken() throws(SealError) -> Lease<String> {
-        Lease(try token(json["access_token"]?.text, named: "access_token"), seconds: json["expires_in"]?.integer ?? 0)
+        // App Service tells only when the token ends.
+        let end = json["expires_on"]?.integer.map { max($0, 0) - Int64(time(nil)) }
+        let token = try token(json["access_token"]?.text, named: "access_token")
+        return Lease(token, seconds: json["expires_in"]?.integer ?? end ?? 0)
     }
 }
 

@@ -68,7 +68,7 @@ struct ServiceRequest {
                     .denied,
                     "\(place) redirects, and a node follows no redirect; name the final address in the seals file")
             }
-            return ServiceAnswer(place: place, status: status, body: answer.body)
+            return ServiceAnswer(place: place, status: status, headers: answer.head.headers, body: answer.body)
         case .failure(let error): throw SealError(.unavailable, "\(place) cannot be used: \(Self.cause(of: error))")
         case nil: throw SealError(.unavailable, "\(place) has not answered within \(Self.timeoutSeconds) s")
         }

@@ -16,7 +16,7 @@ struct TransitService: KeyService {
     }
 
     func encrypt(_ plaintext: [UInt8]) throws(SealError) -> KeyServiceCiphertext {
-        let answer = try call("encrypt", JSON(["plaintext": .base64(plaintext), "associated_data": binding]))
+        let answer = try call("encrypt", field: "plaintext", .base64(plaintext), boundTo: owner)
         let text = answer.json["data"]?["ciphertext"]?.text ?? ""
         let parts = text.split(separator: ":")
         guard parts.count == 3, parts[1].hasPrefix("v"), parts[1].count > 1,
@@ -25,15 +25,17 @@ struct TransitService: KeyService {
         return ciphertext
     }
 
-    func decrypt(_ ciphertext: KeyServiceCiphertext) throws(SealError) -> [UInt8] {
+    func decrypt(_ ciphertext: KeyServiceCiphertext, boundTo owner: SealOwner?) throws(SealError) -> [UInt8] {
         let text = String(decoding: ciphertext.bytes, as: UTF8.self)
-        let answer = try call("decrypt", JSON(["ciphertext": .string(text), "associated_data": binding]))
+        let answer = try call("decrypt", field: "ciphertext", .string(text), boundTo: owner)
         return try answer.bytes(answer.json["data"]?["plaintext"], named: "plaintext")
     }
 
-    func forgetCredentials() { tokens.forget() }
-
-    private var binding: JSON { .base64(owner.binding) }
+    /// The server stores each token until it expires, and every proof logs in. So the node gives its token back.
+    func forgetCredentials() {
+        guard let token = tokens.forget(), transit.credentials != .tokenFile else { return }
+        _ = try? request.adding(["x-vault-token": token]).post("/v1/auth/token/revoke-self", json: JSON([:]))
+    }
 
     /// A server answers for a wrong namespace as it does for a wrong path or token.
     private var inNamespace: String { transit.namespace.map { " in the namespace \($0)" } ?? "" }
@@ -47,16 +49,22 @@ struct TransitService: KeyService {
         return request
     }
 
-    private func call(_ operation: String, _ body: JSON) throws(SealError) -> ServiceAnswer {
+    private func call(
+        _ operation: String, field: String, _ value: JSON, boundTo owner: SealOwner?
+    ) throws(SealError) -> ServiceAnswer {
+        let body = JSON([field: value, "associated_data": owner.map { .base64($0.binding) }])
         let path = "\(transit.mount)/\(operation)/\(transit.key)"
         let isRefusal = { (answer: ServiceAnswer) in answer.status == 403 }
         let answer = try tokens.call(fetch: logIn, isRefusal: isRefusal) { (token) throws(SealError) in
             try request.adding(["x-vault-token": token]).post("/v1/\(path)", json: body)
         }
         guard !answer.isSuccess else { return answer }
+        guard let errors = answer.json["errors"] else { throw answer.unexplainedFailure(code: nil) }
         // The server has no codes, so its words are only searched.
-        let words = answer.json["errors"]?.arrayItems.first?.text ?? ""
+        let words = errors.arrayItems.first?.text ?? ""
         switch answer.status {
+        case 400 where words.contains("soft-deleted"):
+            throw answer.failure(.denied, code: nil, "the key \(key.name) is soft-deleted; restore it")
         case 400 where operation == "encrypt":
             throw answer.failure(
                 .denied, code: nil, "\(key.name) must be an AES-GCM or ChaCha20 key that is not derived")

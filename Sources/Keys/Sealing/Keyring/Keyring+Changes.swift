@@ -34,11 +34,11 @@ extension Keyring {
             seals[name]?.provider.reset()
             let (file, present) = state.withLock { ($0.file, $0.root) }
             let root = if let present { present } else { try Self.newRootKey() }
-            let slot = try seals.slot(name, for: root)
+            let new = try newSlot(name, for: root, among: seals)
             if let file {
-                try commit(file.slots + [slot], proved: [slot], root: root, predecessor: nil, &writer)
+                try commit(file.slots + [new.slot], proved: [new], root: root, predecessor: nil, &writer)
             } else {
-                try convert(to: root, adding: [slot], seals, &writer)
+                try convert(to: root, adding: [new], seals, &writer)
             }
         }
     }
@@ -56,9 +56,10 @@ extension Keyring {
             for name in remaining { seals[name]?.provider.reset() }
             let root = try Self.newRootKey()
             let present = state.withLock { $0.file }
-            let slots = try remaining.map { (name) throws(SealError) in
-                try seals.slot(name, for: root, replacing: present)
+            let proved = try remaining.map { (name) throws(SealError) in
+                try newSlot(name, for: root, replacing: present, among: seals)
             }
+            let slots = proved.map(\.slot)
             try Self.checkOpensAlone(slots)
             do throws(SealError) {
                 if !hasRootKey { try convert(to: Self.newRootKey(), adding: [], seals, &writer) }
@@ -67,7 +68,7 @@ extension Keyring {
                 throw SealError(error.code == .incomplete ? .unavailable : error.code, error.description)
             }
             let former = state.withLock { $0.root }.map(KeyringFile.Predecessor.rootKey)
-            try commit(slots, proved: slots, root: root, predecessor: former, &writer)
+            try commit(slots, proved: proved, root: root, predecessor: former, &writer)
         }
     }
 
@@ -77,31 +78,31 @@ extension Keyring {
             if let problem = state.withLock({ $0.proofs[definition.name]?.problem }) { throw problem }
         }
         let root = try Self.newRootKey()
-        let slots = try seals.seals.map { (seal) throws(SealError) in
+        let proved = try seals.seals.map { (seal) throws(SealError) in
             let name = seal.definition.name
             do throws(SealError) {
-                let slot = try seals.slot(name, for: root)
-                if slot.kind.isKeyService { note(.init(), of: name) }
-                return slot
+                let new = try newSlot(name, for: root, among: seals)
+                if new.slot.kind.isKeyService { note(.init(), of: name) }
+                return new
             } catch {
                 if seal.definition.kind.isKeyService { note(.init(problem: error), of: name) }
                 throw error
             }
         }
         try writer.withLock { (writer) throws(SealError) in
-            try commit(slots, proved: slots, root: root, predecessor: nil, &writer)
+            try commit(proved.map(\.slot), proved: proved, root: root, predecessor: nil, &writer)
         }
     }
 
     /// Puts a slot that has opened in the place of another for the same root key. Returns false, and changes nothing,
     /// if another change has replaced that one meanwhile.
-    func replace(_ former: KeyringFile.Slot, with slot: KeyringFile.Slot) throws(SealError) -> Bool {
+    func replace(_ former: KeyringFile.Slot, with new: NewSlot) throws(SealError) -> Bool {
         try writer.withLock { (writer) throws(SealError) in
             try finish(&writer)
             let (file, root) = state.withLock { ($0.file, $0.root) }
             guard let file, let root, file.slots.contains(former) else { return false }
             try commit(
-                file.slots.map { $0 == former ? slot : $0 }, proved: [slot], root: root, predecessor: nil, &writer)
+                file.slots.map { $0 == former ? new.slot : $0 }, proved: [new], root: root, predecessor: nil, &writer)
             return true
         }
     }
@@ -117,9 +118,9 @@ extension Keyring {
     /// Puts a root key between the files and the seal that they are under. A passphrase stays one of the seals, and
     /// the development file does not.
     private func convert(
-        to root: SharedSecret, adding added: [KeyringFile.Slot], _ seals: SealSet, _ writer: inout Writer
+        to root: SharedSecret, adding added: [NewSlot], _ seals: SealSet, _ writer: inout Writer
     ) throws(SealError) {
-        var slots = added
+        var slots = added.map(\.slot)
         if let passphrase = state.withLock({ $0.direct }) as? PassphraseSeal {
             try seals.passphrase?.file.checkIsApart()
             let wrapped = try SealError.catching { try passphrase.seal(root.bytes, label: PassphraseProvider.label) }
@@ -129,7 +130,7 @@ extension Keyring {
     }
 
     private func commit(
-        _ slots: [KeyringFile.Slot], proved: [KeyringFile.Slot], root: SharedSecret,
+        _ slots: [KeyringFile.Slot], proved: [NewSlot], root: SharedSecret,
         predecessor: KeyringFile.Predecessor?, _ writer: inout Writer
     ) throws(SealError) {
         try Self.checkOpensAlone(slots)
@@ -140,8 +141,12 @@ extension Keyring {
             try? finish(&writer)
             throw error
         }
-        for slot in proved { note(.init(provedAt: slot.kind == .escrow ? nil : .now), of: slot.name) }
-        for slot in proved where slot.kind.isKeyService { noteRewrap(problem: nil, of: slot.name) }
+        for new in proved {
+            let slot = new.slot
+            state.withLock { $0.bindings[slot] = new.binding }
+            note(.init(provedAt: slot.kind == .escrow ? nil : .now), of: slot.name)
+            if slot.kind.isKeyService { noteRewrap(problem: nil, of: slot.name) }
+        }
         do throws(SealError) {
             try finish(&writer)
         } catch {
@@ -187,6 +192,7 @@ extension Keyring {
             state.isMirrored = true
             if predecessor == nil { state.direct = nil }
             state.proofs = state.proofs.filter { proof in slots.contains { $0.name == proof.key } }
+            state.bindings = state.bindings.filter { slots.contains($0.key) }
         }
     }
 

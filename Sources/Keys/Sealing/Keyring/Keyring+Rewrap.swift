@@ -4,6 +4,8 @@ import Synchronization
 /// What a node has to tell of following a key service's rotation.
 package enum RewrapEvent: Sendable {
     case replaced(formerVersion: String, version: String)
+    /// Under the same version, a wrap that is bound to the node has replaced one that was not.
+    case bound
     /// The rewrap begins to fail, or fails otherwise than before.
     case failed(SealError)
 }
@@ -58,10 +60,13 @@ extension Keyring {
         let (former, observe) = state.withLock { state in
             let former = state.rewraps[name]
             state.rewraps[name] = .init(provedAt: problem == nil ? .now : former?.provedAt, problem: problem)
-            state.changePace(of: name) { $0.noteRewrap(hasSucceeded: problem == nil, at: .now) }
+            state.changePace(of: name) { pace in
+                pace.noteRewrap(hasSucceeded: problem == nil, at: .now)
+                pace.postpone(by: problem?.retryAfter, at: .now)
+            }
             return (former, state.observeRewrap)
         }
-        if let problem, problem != former?.problem { observe?(name, .failed(problem)) }
+        if let problem, problem.description != former?.problem?.description { observe?(name, .failed(problem)) }
     }
 
     /// Returns false if another change came between. No lock is held while the service is asked.
@@ -74,9 +79,12 @@ extension Keyring {
         try checkIsSameKey(slot, of: file, root: root, isSameName: isSameName, among: seals)
         let fresh = try seals.slot(name, for: root)
         let version = KeyServiceWrap(fresh)?.ciphertext.version ?? ""
-        guard !isSameName || version != stored.ciphertext.version else { return true }
-        guard try replace(slot, with: fresh) else { return false }
-        observe?(name, .replaced(formerVersion: stored.ciphertext.version, version: version))
+        let isOutdated = !isSameName || version != stored.ciphertext.version
+        guard isOutdated || state.withLock({ $0.bindings[slot] }) == .isIgnored else { return true }
+        let new = try admit(fresh, for: root, replacing: slot, among: seals)
+        guard isOutdated || new.binding == .holds else { return true }
+        guard try replace(slot, with: new) else { return false }
+        observe?(name, isOutdated ? .replaced(formerVersion: stored.ciphertext.version, version: version) : .bound)
         return true
     }
 

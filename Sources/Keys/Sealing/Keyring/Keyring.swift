@@ -22,6 +22,8 @@ package final class Keyring: Seal, Redacted {
         var proofs: [String: SealStatus.Proof] = [:]
         var proving: Set<String> = []
         var rewraps: [String: SealStatus.Proof] = [:]
+        /// By slot, since only a new wrap can make up for a binding that was ignored.
+        var bindings: [KeyringFile.Slot: SealStatus.Binding] = [:]
         /// Of key services. A changed definition has no entry, so it is tried at once.
         var paces: [SealDefinition: SealPace] = [:]
         /// There once the node follows the rotations of key services.
@@ -165,7 +167,7 @@ package final class Keyring: Seal, Redacted {
         try checkAreEnrolled(names)
         for name in names.isEmpty ? enrolled : names {
             seals[name]?.provider.reset()
-            prove(name, among: .success(seals))
+            prove(name, among: .success(seals), repeatsBindingTest: true)
         }
     }
 
@@ -179,7 +181,7 @@ package final class Keyring: Seal, Redacted {
         note(.init(provedAt: .now), of: name)
     }
 
-    func prove(_ name: String, among seals: Result<SealSet, SealError>) {
+    func prove(_ name: String, among seals: Result<SealSet, SealError>, repeatsBindingTest: Bool = false) {
         let (file, direct) = state.withLock { ($0.file, $0.direct) }
         var proof = state.withLock { SealStatus.Proof(provedAt: $0.proofs[name]?.provedAt) }
         do throws(SealError) {
@@ -188,6 +190,7 @@ package final class Keyring: Seal, Redacted {
                 if let root = try seals.get().unwrap(slot, of: file) {
                     try accept(root, of: file, by: name, formerPassphrase: ownPassphrase)
                     proof.provedAt = .now
+                    testBinding(of: slot, in: file, among: try seals.get(), evenIfItHeld: repeatsBindingTest)
                 }
             } else if let direct {
                 try prove(direct: direct, among: seals.get())
@@ -232,7 +235,7 @@ package final class Keyring: Seal, Redacted {
         if isOpen, name != SealDefinition.developmentName {
             text += ", or, if the change is intended, run `\(settings.command("rotate"))` before the node restarts"
         }
-        return SealError(.rejected, text)
+        return problem.reworded(text)
     }
 
     private func ownPassphrase() -> PassphraseProvider? { state.withLock { $0.seals }.passphrase }
@@ -270,10 +273,13 @@ package final class Keyring: Seal, Redacted {
 
     func note(_ proof: SealStatus.Proof, of name: String) {
         let former = state.withLock { state in
-            state.changePace(of: name) { $0.noteProof(problem: proof.problem?.code, at: .now) }
+            state.changePace(of: name) { pace in
+                pace.noteProof(problem: proof.problem?.code, at: .now)
+                pace.postpone(by: proof.problem?.retryAfter, at: .now)
+            }
             return state.proofs.updateValue(proof, forKey: name)
         }
-        if former?.problem != proof.problem { observe(name, proof.problem) }
+        if former?.problem?.description != proof.problem?.description { observe(name, proof.problem) }
     }
 
     // MARK: - Status
@@ -299,7 +305,7 @@ package final class Keyring: Seal, Redacted {
                     escrow: slot.kind == .escrow ? EscrowWrap(slot.wrapped) : nil,
                     key: named.flatMap { wrap?.isUnder($0) == true ? $0 : nil },
                     keyVersion: wrap?.ciphertext.version ?? "",
-                    rewrap: state.rewraps[slot.name] ?? .init())
+                    rewrap: state.rewraps[slot.name] ?? .init(), binding: state.bindings[slot])
             }
             if state.file == nil, let direct = state.direct {
                 let isPassphrase = direct is PassphraseSeal

@@ -4,6 +4,8 @@ package struct SealPace: Sendable {
     private static let rewrapInterval = Duration.seconds(3600)
     private static let shortestPause = Duration.seconds(2)
     private static let longestPause = Duration.seconds(30)
+    /// A wrong header must not keep a node sealed for long, and a call at this pace burdens no service.
+    private static let longestAskedPause = proofInterval
 
     package private(set) var proofDue: ContinuousClock.Instant
     package private(set) var rewrapDue: ContinuousClock.Instant
@@ -24,6 +26,14 @@ package struct SealPace: Sendable {
         lastProblem = problem
         pause = problem == nil ? nil : pause.map { min($0 * 2, Self.longestPause) } ?? Self.shortestPause
         proofDue = now + (pause ?? Self.proofInterval)
+    }
+
+    /// Keeps both from a service that has asked for a pause.
+    package mutating func postpone(by asked: Duration?, at now: ContinuousClock.Instant) {
+        guard let asked else { return }
+        let end = now + min(asked, Self.longestAskedPause)
+        proofDue = max(proofDue, end)
+        rewrapDue = max(rewrapDue, end)
     }
 
     /// A rewrap that has failed is tried again as often as a seal is proved.

@@ -123,7 +123,7 @@ struct SealSet: Sendable {
             }
             return KeyringFile.Slot(name: name, kind: seal.definition.kind, wrapped: wrapped)
         } catch {
-            throw SealError(error.code, "seal \(name): \(error)")
+            throw error.reworded("seal \(name): \(error)")
         }
     }
 }

@@ -14,6 +14,9 @@ package struct SealStatus: Sendable {
         }
     }
 
+    /// What came of asking a seal for the root key with a wrong binding.
+    package enum Binding: Sendable { case holds, isIgnored, gotNoAnswer }
+
     package let name: String
     /// Nil for the development file.
     package let kind: SealDefinition.Kind?
@@ -27,6 +30,8 @@ package struct SealStatus: Sendable {
     package var keyVersion = ""
     /// What came of wrapping under the service's present version.
     package var rewrap = Proof()
+    /// Nil until the seal has given the root key.
+    package var binding: Binding?
 
     /// The kind as people see it.
     package var kindName: String { kind.map { "\($0)" } ?? SealDefinition.developmentName }

@@ -25,9 +25,7 @@ struct TokenKeys {
         for id in searches {
             for key in try find(kind, id: id) where tried.insert(key.handle).inserted {
                 do throws(SealError) {
-                    var bytes = try process.call(.decrypt, [key.handle, wrapped.bytes])
-                    let root = try? SharedSecret(SecretBytes(wiping: &bytes))
-                    if let root, wrapped.isRootKey(root) { return (key, root) }
+                    if let root = try decrypt(wrapped.bytes, with: key), wrapped.isRootKey(root) { return (key, root) }
                 } catch {
                     guard error.code == .rejected else { throw error }
                     cause = " (\(error))"
@@ -37,6 +35,12 @@ struct TokenKeys {
         let last = lastID.isEmpty ? "" : "; the key that last opened it has the id \(Hexadecimal.encode(lastID))"
         guard !tried.isEmpty else { throw SealError(.unavailable, absence.description + last) }
         throw SealError(.rejected, "no key with \(definition.selection) opens the root key\(cause)\(last)")
+    }
+
+    /// What one key makes of an encoded `TokenCiphertext`.
+    func decrypt(_ ciphertext: [UInt8], with key: Key) throws(SealError) -> SharedSecret? {
+        var bytes = try process.call(.decrypt, [key.handle, ciphertext])
+        return try? SharedSecret(SecretBytes(wiping: &bytes))
     }
 
     /// Encrypts a root key. The key and the mechanism of `former` stay in use while the seals file allows that, so a

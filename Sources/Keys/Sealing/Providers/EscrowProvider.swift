@@ -27,6 +27,9 @@ struct EscrowProvider: SealProvider {
         return nil
     }
 
+    /// The node passes nothing beside the wrapped key, and no other party takes part.
+    func isBound(_: WrappedRoot) -> Bool { true }
+
     private func publicKey() throws(SealError) -> any PublicKey {
         let text = try SealError.catching { try TextFile.read(path, limit: 64 << 10, droppingMark: true) }
         // A private key beside it would be within the node's reach.

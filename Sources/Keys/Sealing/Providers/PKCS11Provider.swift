@@ -8,8 +8,9 @@ import Synchronization
 /// after every failure: modules differ in what they need to find a device again, and all find it at their start.
 final class PKCS11Provider: SealProvider {
     private struct State {
-        /// Each with the version of the PIN's file that it is about.
-        var session: (process: ModuleProcess, pin: String, since: ContinuousClock.Instant)?
+        /// With the versions of the PIN's file and of the module's that it began with.
+        var session: (process: ModuleProcess, files: [String], since: ContinuousClock.Instant)?
+        /// The version of the PIN's file.
         var refusedPIN: String?
         /// Whether a command has asked for one more attempt with the refused PIN.
         var mayRetryPIN = false
@@ -17,8 +18,9 @@ final class PKCS11Provider: SealProvider {
         var keyID: [UInt8]
     }
 
-    /// A session outlives a change of the PIN or of the module, which only a new one finds out about.
-    private static let sessionLife = Duration.seconds(600)
+    /// A session outlives a change of the PIN in the token, which only a new login finds out about. So a token is
+    /// logged in to as often as a key service.
+    private static let sessionLife = SealPace.proofInterval
 
     private let key: PKCS11Key
     private let pin: CredentialFile
@@ -53,6 +55,22 @@ final class PKCS11Provider: SealProvider {
         return opened.root
     }
 
+    /// The binding of an AES key's ciphertext is its IV. RSA has none.
+    func isBound(_ wrapped: WrappedRoot) throws(SealError) -> Bool {
+        let ciphertext = try TokenCiphertext(parsing: wrapped.bytes)
+        guard let last = ciphertext.iv.last else { return true }
+        let wrongIV = Array(ciphertext.iv.dropLast()) + [last ^ 1]
+        let misbound = TokenCiphertext(mechanism: ciphertext.mechanism, iv: wrongIV, body: ciphertext.body)
+        let opens = try withKeys { (keys) throws(SealError) -> Bool in
+            let key = try keys.open(wrapped).key
+            return (try? keys.decrypt(misbound.encoded, with: key)).map(wrapped.isRootKey) ?? false
+        }
+        guard !opens else { return false }
+        // Tokens refuse with all kinds of results, so an error counts if the token serves right after it.
+        _ = try unwrap(wrapped)
+        return true
+    }
+
     func reset() {
         state.withLock { state in
             state.session = nil
@@ -76,8 +94,9 @@ final class PKCS11Provider: SealProvider {
     private func withKeys<Value: Sendable>(_ body: (TokenKeys) throws(SealError) -> Value) throws(SealError) -> Value {
         try state.withLock { (state) throws(SealError) -> Value in
             let version = pin.version
+            let files = [version, CredentialFile.version(of: key.module)]
             // A kept session may have ended unseen, so its failure says nothing about the token.
-            if let kept = state.session, kept.pin == version, .now - kept.since < Self.sessionLife,
+            if let kept = state.session, kept.files == files, .now - kept.since < Self.sessionLife,
                 let answer = try? body(TokenKeys(process: kept.process, definition: key, lastID: state.keyID))
             {
                 return answer
@@ -85,7 +104,7 @@ final class PKCS11Provider: SealProvider {
             state.session = nil
             let process = try logIn(pinVersion: version, &state)
             let answer = try body(TokenKeys(process: process, definition: key, lastID: state.keyID))
-            state.session = (process, version, .now)
+            state.session = (process, files, .now)
             return answer
         }
     }

@@ -34,6 +34,17 @@ final class PassphraseProvider: SealProvider {
 
     func unwrap(_ wrapped: WrappedRoot) throws(SealError) -> SharedSecret? { try open(wrapped.bytes) }
 
+    /// The binding is the record's label, which keeps another secret under this passphrase from passing for a root key.
+    func isBound(_ wrapped: WrappedRoot) throws(SealError) -> Bool {
+        let seal = try seal()
+        do throws(CryptoError) {
+            return !wrapped.isRootKey(SharedSecret(try seal.unseal(wrapped.bytes, label: "\(Self.label)/wrong")))
+        } catch {
+            guard error == .sealRejected else { throw SealError(.unavailable, "\(error)") }
+            return true
+        }
+    }
+
     /// Opens a sealed record with the passphrase that is in the file now.
     func open(_ wrapped: [UInt8]) throws(SealError) -> SharedSecret {
         let seal = try seal()

@@ -10,6 +10,10 @@ protocol SealProvider: Sendable {
     /// What was wrapped; the caller checks that it is the root key. Nil where only a person can unwrap.
     func unwrap(_ wrapped: WrappedRoot) throws(SealError) -> SharedSecret?
 
+    /// Whether what the node passes beside the wrapped key counts: the seal gives the root key for the right binding,
+    /// and not for a wrong one. A seal that ignores it today may heed it after an update, and then reject the key.
+    func isBound(_ wrapped: WrappedRoot) throws(SealError) -> Bool
+
     /// Has the next use begin as a start would, even with a secret that was refused.
     func reset()
 }
@@ -45,7 +49,10 @@ struct CredentialFile: Sendable {
     }
 
     /// Changes when the file does, and tells nothing of its content: a hash would give a short PIN away.
-    var version: String {
+    var version: String { Self.version(of: path) }
+
+    /// Changes when the file at this path does.
+    static func version(of path: String) -> String {
         var status = stat()
         guard stat(path, &status) == 0 else { return "none" }
         return "\(status.st_ino) \(status.st_mtim.tv_sec) \(status.st_mtim.tv_nsec)"

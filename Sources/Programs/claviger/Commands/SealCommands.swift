@@ -182,6 +182,7 @@ struct SealOptions: ParsableArguments {
         let report = SealReport(sealed: answer.sealed, seals: answer.seals.map(SealReport.Row.init))
         let table = Output.table(report.columns, of: report.seals)
         try Output(global.output).item(report, text: answer.sealed ? "the node is sealed\n\n\(table)" : table)
+        for warning in answer.seals.flatMap(\.warnings) { Invocation.notify("warning: \(warning)") }
     }
 }
 
@@ -196,6 +197,7 @@ private struct SealReport: Encodable {
         @Nullable var keyVersion: String?
         @Nullable var rewrapped: String?
         @Nullable var rewrapProblem: String?
+        let warnings: [String]
 
         init(_ seal: Claviger_V1_NodeSeal) {
             name = seal.name
@@ -207,6 +209,7 @@ private struct SealReport: Encodable {
             keyVersion = seal.keyVersion.unlessEmpty
             rewrapped = Timestamp.text(seal.rewrappedAt)
             rewrapProblem = seal.rewrapProblem.unlessEmpty
+            warnings = seal.warnings
         }
     }
 

@@ -87,6 +87,9 @@ package nonisolated struct Claviger_V1_NodeSeal: Sendable {
   /// Why its last attempt to wrap under the present version failed.
   package var rewrapProblem: String = String()
 
+  /// What is wrong with it even if it gives the root key, each with its remedy.
+  package var warnings: [String] = []
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -168,7 +171,7 @@ nonisolated extension Claviger_V1_SealResponse: SwiftProtobuf.Message, SwiftProt
 
 nonisolated extension Claviger_V1_NodeSeal: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".NodeSeal"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}kind\0\u{1}added\0\u{1}problem\0\u{3}proved_at\0\u{3}public_key\0\u{3}wrapped_root_key\0\u{3}key_version\0\u{3}rewrapped_at\0\u{3}rewrap_problem\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}kind\0\u{1}added\0\u{1}problem\0\u{3}proved_at\0\u{3}public_key\0\u{3}wrapped_root_key\0\u{3}key_version\0\u{3}rewrapped_at\0\u{3}rewrap_problem\0\u{1}warnings\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -186,6 +189,7 @@ nonisolated extension Claviger_V1_NodeSeal: SwiftProtobuf.Message, SwiftProtobuf
       case 8: try { try decoder.decodeSingularStringField(value: &self.keyVersion) }()
       case 9: try { try decoder.decodeSingularInt64Field(value: &self.rewrappedAt) }()
       case 10: try { try decoder.decodeSingularStringField(value: &self.rewrapProblem) }()
+      case 11: try { try decoder.decodeRepeatedStringField(value: &self.warnings) }()
       default: break
       }
     }
@@ -222,6 +226,9 @@ nonisolated extension Claviger_V1_NodeSeal: SwiftProtobuf.Message, SwiftProtobuf
     if !self.rewrapProblem.isEmpty {
       try visitor.visitSingularStringField(value: self.rewrapProblem, fieldNumber: 10)
     }
+    if !self.warnings.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.warnings, fieldNumber: 11)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -236,6 +243,7 @@ nonisolated extension Claviger_V1_NodeSeal: SwiftProtobuf.Message, SwiftProtobuf
     if lhs.keyVersion != rhs.keyVersion {return false}
     if lhs.rewrappedAt != rhs.rewrappedAt {return false}
     if lhs.rewrapProblem != rhs.rewrapProblem {return false}
+    if lhs.warnings != rhs.warnings {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

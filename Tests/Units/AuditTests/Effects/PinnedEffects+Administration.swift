@@ -200,6 +200,7 @@ extension PinnedEffects {
         Pin("rotateRootKey", "; files are still to be written", .node(.seals([], isIncomplete: true))),
         Pin("rewrapSeals", "kms: from key version 1 to 2", .node(.sealRewrapped("kms", fromKeyVersion: "1", to: "2"))),
         Pin("rewrapSeals", "kms: the key has a new name", .node(.sealKeyRenamed("kms"))),
+        Pin("rewrapSeals", "kms: the root key is now bound to the node", .node(.sealBound("kms"))),
         Pin("anomaly", "flagged, score 2: rate", .node(.anomaly(isFlagged: true, score: 2, signals: ["rate"]))),
         Pin("anomaly", "not flagged, score 0: ", .node(.anomaly(isFlagged: false, score: 0, signals: []))),
         Pin(

@@ -24,6 +24,8 @@ package enum NodeEffect: Hashable, Sendable {
     case seals([String], isIncomplete: Bool)
     case sealRewrapped(String, fromKeyVersion: String, to: String)
     case sealKeyRenamed(String)
+    /// A rewrap has replaced a copy of the root key that the key service had not bound to the node.
+    case sealBound(String)
 
     // Callers
     case anomaly(isFlagged: Bool, score: Int, signals: [String])
@@ -50,6 +52,7 @@ extension NodeEffect: EffectArea {
         case .seals(let names, let isIncomplete): EffectText.commas(names) + (isIncomplete ? Self.filesLeft : "")
         case .sealRewrapped(let seal, let former, let version): "\(seal): from key version \(former) to \(version)"
         case .sealKeyRenamed(let seal): "\(seal): the key has a new name"
+        case .sealBound(let seal): "\(seal): the root key is now bound to the node"
         case .anomaly(let isFlagged, let score, let signals):
             "\(isFlagged ? "flagged" : "not flagged"), score \(score): \(EffectText.commas(signals))"
         case .authenticationsRefused(let count, let fromFurtherSources, let cause):
@@ -92,6 +95,7 @@ extension NodeEffect: EffectArea {
             .sealRewrapped($0[0], fromKeyVersion: $0[1], to: $0[2])
         },
         Form("%: the key has a new name", of: ["rewrapSeals"]) { .sealKeyRenamed($0[0]) },
+        Form("%: the root key is now bound to the node", of: ["rewrapSeals"]) { .sealBound($0[0]) },
         Form("~\(filesLeft)", of: sealCommands) { .seals($0.list(0), isIncomplete: true) },
         Form("~", of: sealCommands) { .seals($0.list(0), isIncomplete: false) },
     ]
