@@ -28,15 +28,21 @@ package struct GrantService: Sendable {
             grant.issuer = context.principal
             grant.isDelegated = !core.access.decide(request, by: policies).isAllowed
             // The id follows from the contents, so that a repeated call finds its approval and adds no second grant.
+            // It leaves the exemption out, so that a grant of an earlier release is found too, and stays as it is.
+            grant.describesWithoutContext = false
             grant.id = Hexadecimal.encode(try sha256(of: key.id.bytes + grant.bytes + distinction).prefix(12))
+            let stored = runtime.view.grants(on: key.name).first { $0.id == grant.id }
+            let canExempt = runtime.view.featureLevel >= FeatureLevel.awsSchedulesAndGrants
+            grant.describesWithoutContext =
+                stored?.describesWithoutContext ?? (asked.describesWithoutContext && canExempt)
             try grant.check(at: core.wallClock())
             if grant.label != nil {
                 try await core.requireFeatureLevel(FeatureLevel.namedGrants, at: runtime, in: context)
             }
             request.target = AccessTarget(key)
-            request.context = grant.context
             for action in grant.actions where grant.isDelegated {
                 request.action = action
+                request.context = grant.bindsContext(to: action) ? grant.context : []
                 guard policies.decide(request).isAllowed else {
                     call.record.decision = .deny
                     throw KMSError.denied(

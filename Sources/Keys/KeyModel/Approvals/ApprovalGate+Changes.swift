@@ -77,12 +77,13 @@ extension ApprovalGate {
         case .createGrant(let name, let grant):
             _ = try KeyStateMachine.key(name, in: &table)
             let context = Self.list(grant.context.map { Self.pair($0.key, $0.value) })
+            let exemption = grant.describesWithoutContext ? ["describeKey needs no context"] : []
             return [
                 "grant \(Self.list(grant.actions.map(\.rawValue))) on \(name) to \(grant.principal)",
                 "context: \(grant.isContextExact ? "exactly" : "at least") \(context)",
                 "until: \(Self.date(grant.expiresAt))",
                 "id: \(grant.id)\(grant.isDelegated ? ", within the requester's own rights" : "")",
-            ] + (grant.label.map(Self.describe) ?? [])
+            ] + (grant.label.map(Self.describe) ?? []) + exemption
         case .releaseAudit(let age):
             return [
                 "prune audit records older than \(Self.duration(age))",

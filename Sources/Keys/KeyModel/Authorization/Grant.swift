@@ -32,6 +32,9 @@ package struct Grant: Hashable, Sendable {
     package var context: [ContextEntry]
     /// Whether the call's context may have no other entries.
     package var isContextExact: Bool
+    /// Whether `describeKey`, which brings no context, is allowed in spite of one. From feature level
+    /// `awsSchedulesAndGrants` on.
+    package var describesWithoutContext = false
     /// Milliseconds since 1970.
     package var expiresAt: Int64
     /// SPIFFE id of whoever made it.
@@ -57,6 +60,9 @@ package struct Grant: Hashable, Sendable {
     /// Its name in decisions and audit records. No policy's name has a colon.
     package var rule: String { "grant:\(id)" }
 
+    /// Whether a call of the action must bring the grant's context.
+    package func bindsContext(to action: Action) -> Bool { action != .describeKey || !describesWithoutContext }
+
     /// The first part of the grant that a request about its key does not meet; nil if the grant covers the request.
     package func mismatch(
         with request: AccessRequest, at now: Int64, policies: CompiledPolicies, revocations: [Revocation] = []
@@ -64,15 +70,18 @@ package struct Grant: Hashable, Sendable {
         guard NameRules.same(principal, request.principal) else { return "principal" }
         guard actions.contains(request.action) else { return "action" }
         guard now < expiresAt else { return "end date" }
-        guard !isContextExact || request.context.count == context.count,
-            context.allSatisfy({ ContextCondition(key: $0.key, test: .equals($0.value)).holds(in: request.context) })
-        else { return "context" }
+        guard !bindsContext(to: request.action) || accepts(request.context) else { return "context" }
         guard isDelegated else { return nil }
         guard !revocations.lists(issuer) else { return "its issuer is revoked" }
         var own = request
         own.principal = issuer
         own.narrowing = nil
         return policies.decide(own).isAllowed ? nil : "rights of its issuer"
+    }
+
+    private func accepts(_ given: [ContextEntry]) -> Bool {
+        guard !isContextExact || given.count == context.count else { return false }
+        return context.allSatisfy { ContextCondition(key: $0.key, test: .equals($0.value)).holds(in: given) }
     }
 
     /// Throws `invalidRequest` unless the grant is well-formed and has not ended.

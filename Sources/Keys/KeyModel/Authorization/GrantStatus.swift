@@ -33,6 +33,7 @@ extension Grant {
     ]
 
     private func obstacle(to action: Action, on key: Key, at now: Int64, policies: CompiledPolicies) -> String? {
+        let context = bindsContext(to: action) ? self.context : []
         if !action.hasContext, !context.isEmpty { return "call has no context" }
         var request = AccessRequest(
             principal: principal, action: action, target: AccessTarget(key), context: context)

@@ -66,7 +66,8 @@ package enum BackupItem: Hashable, Sendable {
     package var concernsHistories: Bool {
         switch self {
         case .branch, .write, .trail: true
-        case .key(let key): key.versions.contains { $0.madeAs != nil }
+        case .key(let key): key.versions.contains { $0.madeAs != nil || $0.cause == .requestBesideSchedule }
+        case .grant(_, let grant): grant.describesWithoutContext
         default: false
         }
     }

@@ -25,8 +25,7 @@ package struct KeyCommand: Hashable, Sendable {
 
         case createKey(CreateKey)
         /// Adds a version that is not used yet. `expected` is the generation that the caller saw.
-        /// `isAutomatic` requires feature level `partialKeyChanges`.
-        case rotateKey(KeyName, expected: UInt64, wrapped: WrappedKeyMaterial, isAutomatic: Bool = false)
+        case rotateKey(KeyName, expected: UInt64, wrapped: WrappedKeyMaterial, cause: RotationCause = .request)
         /// Makes a version the one that protects, after every holder can open with it.
         case activateVersion(KeyName, KeyVersionNumber)
         case disableKey(KeyName)

@@ -120,8 +120,7 @@ package struct KeyVersion: Hashable, Sendable {
     package var returned: VersionReturn?
     /// Nil where nothing is on record, which does not mean that there was no export: see `ExportEvidence`.
     package var exports: ExportHistory?
-    /// Whether a rotation policy added the version. It is recorded from feature level `partialKeyChanges` on.
-    package var isAutomatic = false
+    package var cause = RotationCause.request
     /// Nil unless the version was moved in from Vault. Then it is the date there, or zero if that is unknown.
     package var createdInVaultAt: Int64?
     /// One for each partner that was ever given the version. From feature level `publications` on.

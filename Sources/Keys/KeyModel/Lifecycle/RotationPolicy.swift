@@ -21,7 +21,7 @@ package struct RotationPolicy: Hashable, Sendable {
     /// The bound that asks for a new version now, or nil.
     package func reachedBound(of key: Key, usage: KeyUsage?, now: Int64) -> String? {
         guard key.pendingVersion == nil, key.permits(.protect, version: key.primary),
-            let since = key.primaryVersion?.activatedAt
+            let since = key.rotationAgeStart
         else { return nil }
         // A date far ahead came from a wrong clock, and must not put rotation off.
         if age > 0, (now - since).magnitude >= age { return "age" }

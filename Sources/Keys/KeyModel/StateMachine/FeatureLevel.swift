@@ -53,6 +53,8 @@ package enum FeatureLevel {
     package static let markedHistories: UInt32 = 6
     /// The selector of transit mounts in policies.
     package static let mountSelectors = markedHistories
+    /// Rotations that leave the schedule as it is, and grants whose context does not bind `describeKey`.
+    package static let awsSchedulesAndGrants = markedHistories
     /// The newest behaviour which this program knows.
     package static let highest = markedHistories
 

@@ -112,6 +112,9 @@ extension KeyStateMachine {
             if grant.label != nil || grant.createdAt != 0 {
                 try FeatureLevel.validate(FeatureLevel.namedGrants, inForce: table.featureLevel())
             }
+            if grant.describesWithoutContext {
+                try FeatureLevel.validate(FeatureLevel.awsSchedulesAndGrants, inForce: table.featureLevel())
+            }
             try grant.validate(at: gate.command.header.proposedAt)
             guard NameRules.same(grant.issuer, gate.command.header.principal) else {
                 throw Refusal(.wrongGrantIssuer)

@@ -45,10 +45,10 @@ extension KeyStateMachine {
     }
 
     static func rotateKey<Table: KeyTable>(
-        _ name: KeyName, expected: UInt64, wrapped: WrappedKeyMaterial, isAutomatic: Bool, now: Int64,
+        _ name: KeyName, expected: UInt64, wrapped: WrappedKeyMaterial, cause: RotationCause, now: Int64,
         in table: inout Table
     ) throws(Refusal) -> CommandOutcome {
-        if isAutomatic { try FeatureLevel.validate(FeatureLevel.partialKeyChanges, inForce: table.featureLevel()) }
+        if cause != .request { try FeatureLevel.validate(cause.featureLevel, inForce: table.featureLevel()) }
         var key = try self.key(name, in: &table)
         guard key.generation == expected else {
             throw Refusal(.keyGenerationChanged, .number(key.generation))
@@ -66,7 +66,7 @@ extension KeyStateMachine {
             KeyVersion(
                 number: KeyVersionNumber(UInt32(key.versions.count) + 1), state: .preActive, wrapped: wrapped,
                 createdAt: now))
-        key.versions[key.versions.count - 1].isAutomatic = isAutomatic
+        key.versions[key.versions.count - 1].cause = cause
         key.versions[key.versions.count - 1].exports = newExportHistory(for: key.specification, in: &table)
         return try update(&key, in: &table)
     }

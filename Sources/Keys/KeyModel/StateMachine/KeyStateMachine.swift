@@ -120,9 +120,8 @@ package enum KeyStateMachine {
         case .retireEpoch(let number): return try retireEpoch(number, in: &table)
         case .putTenantKey(let command): return try putTenantKey(command, now: now, in: &table)
         case .createKey(let command): return try createKey(command, now: now, in: &table)
-        case .rotateKey(let name, let expected, let wrapped, let isAutomatic):
-            return try rotateKey(
-                name, expected: expected, wrapped: wrapped, isAutomatic: isAutomatic, now: now, in: &table)
+        case .rotateKey(let name, let expected, let wrapped, let cause):
+            return try rotateKey(name, expected: expected, wrapped: wrapped, cause: cause, now: now, in: &table)
         case .importVersion(let command): return try importVersion(command, now: now, in: &table)
         case .activateVersion(let name, let number): return try activateVersion(name, number, now: now, in: &table)
         case .disableKey(let name): return try setEnabled(false, key: name, now: now, in: &table)

@@ -145,6 +145,7 @@ extension Grant: StoredRow {
         id = proto.id
         issuer = proto.issuer
         isDelegated = proto.delegated
+        describesWithoutContext = proto.describesWithoutContext
         createdAt = proto.createdAt
         guard proto.hasLabel else { return }
         label = Label(
@@ -167,6 +168,7 @@ extension Grant: StoredRow {
         row.expiresAt = expiresAt
         row.issuer = issuer
         row.delegated = isDelegated
+        row.describesWithoutContext = describesWithoutContext
         row.createdAt = createdAt
         if let label {
             row.label.name = label.name

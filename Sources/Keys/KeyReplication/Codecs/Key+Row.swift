@@ -56,7 +56,7 @@ extension KeyVersion {
         if proto.hasExpiry { expiry = Deadline(date: proto.expiry.date, elapsed: proto.expiry.elapsed) }
         if proto.hasDestruction { destruction = try Destruction(proto.destruction) }
         if proto.hasExports { exports = ExportHistory(proto.exports) }
-        isAutomatic = proto.automatic
+        cause = try RotationCause(automatic: proto.automatic, besideSchedule: proto.besideSchedule)
         if proto.hasCreatedInVaultAt { createdInVaultAt = proto.createdInVaultAt }
         if proto.madeAs != 0 { madeAs = KeyVersionNumber(proto.madeAs) }
         deliveries = try proto.deliveries.map(Delivery.init(_:))
@@ -76,7 +76,8 @@ extension KeyVersion {
         if let expiry { row.expiry = expiry.proto }
         if let destruction { row.destruction = destruction.proto }
         if let exports { row.exports = exports.proto }
-        row.automatic = isAutomatic
+        row.automatic = cause == .policy
+        row.besideSchedule = cause == .requestBesideSchedule
         row.deliveries = deliveries.map(\.proto)
         if let createdInVaultAt { row.createdInVaultAt = createdInVaultAt }
         row.madeAs = madeAs?.rawValue ?? 0
@@ -85,6 +86,19 @@ extension KeyVersion {
             row.returned.restoredAt = returned.restoredAt
         }
         return row
+    }
+}
+
+extension RotationCause {
+    init(automatic: Bool, besideSchedule: Bool) throws(CodecError) {
+        let cause: RotationCause? =
+            switch (automatic, besideSchedule) {
+            case (false, false): .request
+            case (true, false): .policy
+            case (false, true): .requestBesideSchedule
+            case (true, true): nil
+            }
+        self = try required(cause, "the cause of a rotation")
     }
 }
 

@@ -79,7 +79,7 @@ extension KeyCommand.Body {
         case .rotateKey(let row):
             self = .rotateKey(
                 try KeyName(row.name), expected: row.expected, wrapped: try WrappedKeyMaterial(row.wrapped),
-                isAutomatic: row.automatic)
+                cause: try RotationCause(automatic: row.automatic, besideSchedule: row.besideSchedule))
         case .importVersion(let row): self = .importVersion(try KeyCommand.ImportVersion(row))
         case .activateVersion(let row): self = .activateVersion(try KeyName(row.name), KeyVersionNumber(row.number))
         case .disableKey(let name): self = .disableKey(try KeyName(name))
@@ -135,13 +135,14 @@ extension KeyCommand.Body {
         case .retireEpoch(let number): return .retireEpoch(number.rawValue)
         case .putTenantKey(let command): return .putTenantKey(command.proto)
         case .createKey(let command): return .createKey(command.proto)
-        case .rotateKey(let name, let expected, let wrapped, let isAutomatic):
+        case .rotateKey(let name, let expected, let wrapped, let cause):
             return .rotateKey(
                 .with {
                     $0.name = name.proto
                     $0.expected = expected
                     $0.wrapped = wrapped.proto
-                    $0.automatic = isAutomatic
+                    $0.automatic = cause == .policy
+                    $0.besideSchedule = cause == .requestBesideSchedule
                 })
         case .importVersion(let command): return .importVersion(command.proto)
         case .activateVersion(let name, let number):

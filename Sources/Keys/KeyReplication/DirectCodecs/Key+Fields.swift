@@ -10,7 +10,9 @@ extension Key {
 
     package var directBytes: [UInt8]? {
         // The compiler would interpret a key path for each version here.
-        let hasRareFields = versions.contains { !$0.deliveries.isEmpty || $0.madeAs != nil }
+        let hasRareFields = versions.contains {
+            !$0.deliveries.isEmpty || $0.madeAs != nil || $0.cause == .requestBesideSchedule
+        }
         guard object == nil, publications.isEmpty, origin == nil, !hasRareFields else { return nil }
         return caching.isUnused ? FieldWriter.bytes { $0.write(self) } : nil
     }
@@ -88,7 +90,7 @@ extension FieldReader {
         version.destruction = message(9) { $0.destruction() }
         version.returned = message(10) { VersionReturn(destroyedAt: $0.int64(1), restoredAt: $0.int64(2)) }
         version.exports = message(11) { $0.exportHistory() }
-        version.isAutomatic = bool(12)
+        version.cause = bool(12) ? .policy : .request
         version.createdInVaultAt = optionalInt64(13)
         return version
     }
@@ -231,7 +233,7 @@ extension FieldWriter {
             }
         }
         if let exports = version.exports { message(11) { $0.write(exports) } }
-        put(12, version.isAutomatic)
+        put(12, version.cause == .policy)
         put(13, optional: version.createdInVaultAt)
     }
 

@@ -67,7 +67,7 @@ extension FieldReader {
         guard let name = name(1) else { return nil }
         let expected = uint64(2)
         guard let wrapped = wrapped(3) else { return nil }
-        return .rotateKey(name, expected: expected, wrapped: wrapped, isAutomatic: bool(4))
+        return .rotateKey(name, expected: expected, wrapped: wrapped, cause: bool(4) ? .policy : .request)
     }
 
     private mutating func activateVersion() -> KeyCommand.Body? {
@@ -96,12 +96,12 @@ extension FieldWriter {
         switch body {
         case .createKey(let command) where command.object == nil && !command.awaitsActivation:
             message(11) { $0.write(command) }
-        case .rotateKey(let name, let expected, let wrapped, let isAutomatic):
+        case .rotateKey(let name, let expected, let wrapped, let cause) where cause != .requestBesideSchedule:
             message(12) {
                 $0.put(1, name)
                 $0.put(2, expected)
                 $0.put(3, wrapped)
-                $0.put(4, isAutomatic)
+                $0.put(4, cause == .policy)
             }
         case .activateVersion(let name, let number):
             message(13) {

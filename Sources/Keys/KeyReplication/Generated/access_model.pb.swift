@@ -137,6 +137,9 @@ package nonisolated struct ProtoGrantRow: Sendable {
 
   package var createdAt: Int64 = 0
 
+  /// from feature level 6 on
+  package var describesWithoutContext: Bool = false
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package nonisolated struct Entry: Sendable {
@@ -578,7 +581,7 @@ nonisolated extension ProtoApprovalRequestRow: SwiftProtobuf.Message, SwiftProto
 
 nonisolated extension ProtoGrantRow: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".GrantRow"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}principal\0\u{1}actions\0\u{1}context\0\u{3}context_exact\0\u{3}expires_at\0\u{1}issuer\0\u{1}delegated\0\u{1}label\0\u{3}created_at\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}principal\0\u{1}actions\0\u{1}context\0\u{3}context_exact\0\u{3}expires_at\0\u{1}issuer\0\u{1}delegated\0\u{1}label\0\u{3}created_at\0\u{3}describes_without_context\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -596,6 +599,7 @@ nonisolated extension ProtoGrantRow: SwiftProtobuf.Message, SwiftProtobuf._Messa
       case 8: try { try decoder.decodeSingularBoolField(value: &self.delegated) }()
       case 9: try { try decoder.decodeSingularMessageField(value: &self._label) }()
       case 10: try { try decoder.decodeSingularInt64Field(value: &self.createdAt) }()
+      case 11: try { try decoder.decodeSingularBoolField(value: &self.describesWithoutContext) }()
       default: break
       }
     }
@@ -636,6 +640,9 @@ nonisolated extension ProtoGrantRow: SwiftProtobuf.Message, SwiftProtobuf._Messa
     if self.createdAt != 0 {
       try visitor.visitSingularInt64Field(value: self.createdAt, fieldNumber: 10)
     }
+    if self.describesWithoutContext != false {
+      try visitor.visitSingularBoolField(value: self.describesWithoutContext, fieldNumber: 11)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -650,6 +657,7 @@ nonisolated extension ProtoGrantRow: SwiftProtobuf.Message, SwiftProtobuf._Messa
     if lhs.delegated != rhs.delegated {return false}
     if lhs._label != rhs._label {return false}
     if lhs.createdAt != rhs.createdAt {return false}
+    if lhs.describesWithoutContext != rhs.describesWithoutContext {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -639,6 +639,12 @@ package nonisolated struct ProtoKeyVersionRow: @unchecked Sendable {
     set {_uniqueStorage()._madeAs = newValue}
   }
 
+  /// from feature level 6 on; never with automatic
+  package var besideSchedule: Bool {
+    get {_storage._besideSchedule}
+    set {_uniqueStorage()._besideSchedule = newValue}
+  }
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -1853,6 +1859,9 @@ package nonisolated struct ProtoKeyCommandRow: @unchecked Sendable {
 
     /// from feature level 5 on
     package var automatic: Bool = false
+
+    /// from feature level 6 on; never with automatic
+    package var besideSchedule: Bool = false
 
     package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -5062,7 +5071,7 @@ nonisolated extension ProtoKeyStateRow: SwiftProtobuf.Message, SwiftProtobuf._Me
 
 nonisolated extension ProtoKeyVersionRow: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".KeyVersionRow"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}number\0\u{1}state\0\u{1}wrapped\0\u{3}created_at\0\u{3}activated_at\0\u{3}deactivated_at\0\u{3}compromised_at\0\u{1}expiry\0\u{1}destruction\0\u{1}returned\0\u{1}exports\0\u{1}automatic\0\u{3}created_in_vault_at\0\u{1}deliveries\0\u{3}made_as\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}number\0\u{1}state\0\u{1}wrapped\0\u{3}created_at\0\u{3}activated_at\0\u{3}deactivated_at\0\u{3}compromised_at\0\u{1}expiry\0\u{1}destruction\0\u{1}returned\0\u{1}exports\0\u{1}automatic\0\u{3}created_in_vault_at\0\u{1}deliveries\0\u{3}made_as\0\u{3}beside_schedule\0")
 
   fileprivate class _StorageClass {
     var _number: UInt32 = 0
@@ -5080,6 +5089,7 @@ nonisolated extension ProtoKeyVersionRow: SwiftProtobuf.Message, SwiftProtobuf._
     var _createdInVaultAt: Int64? = nil
     var _deliveries: [ProtoDeliveryRow] = []
     var _madeAs: UInt32 = 0
+    var _besideSchedule: Bool = false
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -5105,6 +5115,7 @@ nonisolated extension ProtoKeyVersionRow: SwiftProtobuf.Message, SwiftProtobuf._
       _createdInVaultAt = source._createdInVaultAt
       _deliveries = source._deliveries
       _madeAs = source._madeAs
+      _besideSchedule = source._besideSchedule
     }
   }
 
@@ -5138,6 +5149,7 @@ nonisolated extension ProtoKeyVersionRow: SwiftProtobuf.Message, SwiftProtobuf._
         case 13: try { try decoder.decodeSingularInt64Field(value: &_storage._createdInVaultAt) }()
         case 14: try { try decoder.decodeRepeatedMessageField(value: &_storage._deliveries) }()
         case 15: try { try decoder.decodeSingularUInt32Field(value: &_storage._madeAs) }()
+        case 16: try { try decoder.decodeSingularBoolField(value: &_storage._besideSchedule) }()
         default: break
         }
       }
@@ -5195,6 +5207,9 @@ nonisolated extension ProtoKeyVersionRow: SwiftProtobuf.Message, SwiftProtobuf._
       if _storage._madeAs != 0 {
         try visitor.visitSingularUInt32Field(value: _storage._madeAs, fieldNumber: 15)
       }
+      if _storage._besideSchedule != false {
+        try visitor.visitSingularBoolField(value: _storage._besideSchedule, fieldNumber: 16)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -5219,6 +5234,7 @@ nonisolated extension ProtoKeyVersionRow: SwiftProtobuf.Message, SwiftProtobuf._
         if _storage._createdInVaultAt != rhs_storage._createdInVaultAt {return false}
         if _storage._deliveries != rhs_storage._deliveries {return false}
         if _storage._madeAs != rhs_storage._madeAs {return false}
+        if _storage._besideSchedule != rhs_storage._besideSchedule {return false}
         return true
       }
       if !storagesAreEqual {return false}
@@ -7322,7 +7338,7 @@ nonisolated extension ProtoKeyCommandRow.ChangeTags: SwiftProtobuf.Message, Swif
 
 nonisolated extension ProtoKeyCommandRow.RotateKey: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = ProtoKeyCommandRow.protoMessageName + ".RotateKey"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}expected\0\u{1}wrapped\0\u{1}automatic\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}expected\0\u{1}wrapped\0\u{1}automatic\0\u{3}beside_schedule\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -7334,6 +7350,7 @@ nonisolated extension ProtoKeyCommandRow.RotateKey: SwiftProtobuf.Message, Swift
       case 2: try { try decoder.decodeSingularUInt64Field(value: &self.expected) }()
       case 3: try { try decoder.decodeSingularMessageField(value: &self._wrapped) }()
       case 4: try { try decoder.decodeSingularBoolField(value: &self.automatic) }()
+      case 5: try { try decoder.decodeSingularBoolField(value: &self.besideSchedule) }()
       default: break
       }
     }
@@ -7356,6 +7373,9 @@ nonisolated extension ProtoKeyCommandRow.RotateKey: SwiftProtobuf.Message, Swift
     if self.automatic != false {
       try visitor.visitSingularBoolField(value: self.automatic, fieldNumber: 4)
     }
+    if self.besideSchedule != false {
+      try visitor.visitSingularBoolField(value: self.besideSchedule, fieldNumber: 5)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -7364,6 +7384,7 @@ nonisolated extension ProtoKeyCommandRow.RotateKey: SwiftProtobuf.Message, Swift
     if lhs.expected != rhs.expected {return false}
     if lhs._wrapped != rhs._wrapped {return false}
     if lhs.automatic != rhs.automatic {return false}
+    if lhs.besideSchedule != rhs.besideSchedule {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

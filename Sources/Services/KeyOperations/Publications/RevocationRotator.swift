@@ -53,7 +53,9 @@ extension RotationService {
             call.record.describe(key.name)
             call.record.keyID = key.id.bytes
             call.record.effect = .key(.rotatedAfterRevocation)
-            let added = try await addVersion(to: key, expected: 0, at: runtime, idempotencyKey: [], call: &call)
+            let cause: RotationCause = call.context.authentication == .ownStep ? .policy : .request
+            let added = try await addVersion(
+                to: key, expected: 0, cause: cause, at: runtime, idempotencyKey: [], call: &call)
             guard let number = added.value.pendingVersion?.number else { return }
             _ = try await complete(number, of: added, at: runtime, patience: .seconds(1), call: &call)
         }

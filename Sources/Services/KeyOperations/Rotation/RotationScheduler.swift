@@ -148,7 +148,7 @@ struct RotationScheduler {
     /// Schedules a key that is not due. One that cannot rotate now comes up again with the write that changes this.
     private mutating func judge(_ key: Key, now: Int64) -> Due? {
         guard let bound = bound(of: key, now: now) else {
-            if let since = key.primaryVersion?.activatedAt, key.pendingVersion == nil {
+            if let since = key.rotationAgeStart, key.pendingVersion == nil {
                 let (due, isEndless) = since.addingReportingOverflow(Int64(clamping: policy(of: key).age))
                 if !isEndless, due > max(since, now) { work.schedule.add(key.id, due: due, now: now) }
             }
@@ -212,7 +212,8 @@ struct RotationScheduler {
             call.record.keyID = key.id.bytes
             call.record.keyVersion = UInt32(key.versions.count) + 1
             call.record.effect = .key(.rotatedBy(bound: bound))
-            _ = try await rotations.addVersion(to: key, expected: 0, at: runtime, idempotencyKey: [], call: &call)
+            _ = try await rotations.addVersion(
+                to: key, expected: 0, cause: .policy, at: runtime, idempotencyKey: [], call: &call)
         }
     }
 }

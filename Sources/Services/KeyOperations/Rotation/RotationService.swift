@@ -15,9 +15,10 @@ package struct RotationService: Sendable {
     ///
     /// Where the caller's time does not suffice for that the answer shows the version as it is: added, and waiting.
     /// `RotationController` completes it. The version also waits for partners with a lease, unless `withoutPartners`.
+    /// With `keepsSchedule`, a key that rotates by age does so next at the same date as before.
     package func rotateKey(
-        _ text: String, expected: UInt64, withoutPartners: Bool = false, idempotencyKey: [UInt8],
-        in context: RequestContext
+        _ text: String, expected: UInt64, withoutPartners: Bool = false, keepsSchedule: Bool = false,
+        idempotencyKey: [UInt8], in context: RequestContext
     ) async throws(KMSError) -> Written<Key> {
         try await core.serve(.rotateKey, in: context) { call in
             let (runtime, seen) = try await core.admitToChange(of: text, expecting: expected, call: &call)
@@ -27,8 +28,10 @@ package struct RotationService: Sendable {
                 try await core.quorumRead(of: runtime, in: context)
             }
             let key = runtime.view.key(seen.id)?.key ?? seen
+            let hasSchedule = RotationPolicy(of: key, tenant: runtime.view.tenant(key.tenant)).age > 0
             let added = try await addVersion(
-                to: key, expected: expected, at: runtime, idempotencyKey: idempotencyKey, call: &call)
+                to: key, expected: expected, cause: keepsSchedule && hasSchedule ? .requestBesideSchedule : .request,
+                at: runtime, idempotencyKey: idempotencyKey, call: &call)
             guard let newest = added.value.newestOwnVersion?.number else {
                 throw KMSError(.internalError, "no version was added")
             }
@@ -43,13 +46,12 @@ package struct RotationService: Sendable {
 
     /// The first of a rotation's two entries.
     func addVersion(
-        to key: Key, expected: UInt64, at runtime: PlacementRuntime, idempotencyKey: [UInt8],
+        to key: Key, expected: UInt64, cause: RotationCause, at runtime: PlacementRuntime, idempotencyKey: [UInt8],
         call: inout Call
     ) async throws(KMSError) -> Written<Key> {
         try key.checkRotatable()
         let wrapGuard = runtime.view.wrapGuard
-        let isAutomatic =
-            call.context.authentication == .ownStep && runtime.view.featureLevel >= FeatureLevel.partialKeyChanges
+        let recordedCause = runtime.view.featureLevel >= cause.featureLevel ? cause : .request
         let material = try await KeyMaterial.generate(key.algorithm, for: key.name, settings: key.transit)
         let number = KeyVersionNumber(UInt32(key.versions.count) + 1)
         call.record.keyVersion = number.rawValue
@@ -64,7 +66,7 @@ package struct RotationService: Sendable {
             try await writer.write(
                 .rotateKey(
                     key.name, expected: expected == 0 ? key.generation : expected, wrapped: wrapped,
-                    isAutomatic: isAutomatic),
+                    cause: recordedCause),
                 request: "rotate\0\(key.name)\0\(expected)", idempotencyKey: idempotencyKey,
                 expectedGeneration: wrapGuard, call: &call)
         }

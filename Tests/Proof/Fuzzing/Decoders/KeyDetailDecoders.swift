@@ -43,7 +43,7 @@ enum KeyDetailDecoders {
     /// A key with a version that a rotation policy has added.
     static func rotatedKey() throws -> Key {
         var key = try KeySamples().key
-        key.versions[1].isAutomatic = true
+        key.versions[1].cause = .policy
         return key
     }
 
@@ -57,7 +57,8 @@ enum KeyDetailDecoders {
     /// Any command, applied before and after each of the seeds.
     private static let command = FuzzedDecoder(
         "key-detail-command", from: "the log", shape: .protobuf, isCanonical: true,
-        seeds: { try commands().map(KeyCommandCodec.encode) }, decode: { try KeyCommandCodec.decode($0) },
+        seeds: { try (commands() + laterCommands()).map(KeyCommandCodec.encode) },
+        decode: { try KeyCommandCodec.decode($0) },
         encode: KeyCommandCodec.encode,
         and: { command in
             for before in try stages.get() {
@@ -116,11 +117,24 @@ enum KeyDetailDecoders {
             Resource(credential, body: Array("\u{1}spiffe://d/bob".utf8), dataKey: wrapped, expiresAt: 9_000),
         ]
         let bodies: [KeyCommand.Body] = [
-            .createKey(creation), .rotateKey(name, expected: 1, wrapped: wrapped, isAutomatic: true),
+            .createKey(creation), .rotateKey(name, expected: 1, wrapped: wrapped, cause: .policy),
             .changeTags(name, TagChange(setting: [KeyTag(key: "c", value: "3")], removing: ["a"])),
             .access(.createGrant(name, grant)), .resources(rows.map { .put($0, expectedGeneration: 0) }),
             .lifecycle(schedule), .lifecycle(.cancelAndDisable(name)), .lifecycle(schedule),
             .lifecycle(.changeState(name, version: nil, .destroy(evenIfUsed: true))),
+        ]
+        return bodies.map { KeyCommand($0, header: header) }
+    }
+
+    /// The stages refuse them, because they need a later feature level.
+    private static func laterCommands() throws -> [KeyCommand] {
+        let name = try KeyName(parsing: "eu/acme/bills")
+        let wrapped = KeySamples.wrapped(.tenantKey(.first))
+        var exempting = grant
+        exempting.describesWithoutContext = true
+        let bodies: [KeyCommand.Body] = [
+            .rotateKey(name, expected: 1, wrapped: wrapped, cause: .requestBesideSchedule),
+            .access(.createGrant(name, exempting)),
         ]
         return bodies.map { KeyCommand($0, header: header) }
     }

@@ -194,7 +194,7 @@ extension SimulatedFederation {
         let savedKeys = backup.image.keys.filter { $0.origin == nil }
         let isEqual = view.image().keys.elementsEqual(savedKeys) { loaded, saved in
             KeyFacts(loaded) == KeyFacts(saved) && loaded.versions.map(\.wrapped) == saved.versions.map(\.wrapped)
-                && loaded.versions.map(\.isAutomatic) == saved.versions.map(\.isAutomatic)
+                && loaded.versions.map(\.cause) == saved.versions.map(\.cause)
                 && loaded.versions.map(\.createdInVaultAt) == saved.versions.map(\.createdInVaultAt)
                 && loaded.name == saved.name && loaded.transit == saved.transit && loaded.object == saved.object
                 && loaded.specification == saved.specification && loaded.caching == saved.caching

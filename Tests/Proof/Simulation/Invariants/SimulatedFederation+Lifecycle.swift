@@ -139,7 +139,7 @@ extension SimulatedFederation {
             return checker.fail("I32", "\(name) is missing")
         }
         let version = key.versions[place]
-        checker.require(version.isAutomatic == known.isAutomatic, "I50", "\(name) has changed its mark of rotation")
+        checker.require(version.cause == known.cause, "I50", "\(name) has changed its mark of rotation")
         checker.require(version.createdInVaultAt == known.createdInVaultAt, "I52", "\(name) has changed its date")
         guard known.isDestroyed || version.state == .destroyed else {
             return checker.require((try? wrapper.open(version, of: key)) == known.key, "I32", "no holder opens \(name)")

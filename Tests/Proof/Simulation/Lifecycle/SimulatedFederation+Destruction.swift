@@ -72,8 +72,10 @@ extension SimulatedFederation {
             }
         case (.active, 0..<5):
             let isAutomatic = usesDetails && random.draw(below: 2) == 0
+            let hasSchedules = usesDetails && wrapper.view.featureLevel >= FeatureLevel.awsSchedulesAndGrants
+            let asked: RotationCause = hasSchedules && key.generation % 3 > 0 ? .requestBesideSchedule : .request
             return wrapper.makeVersion(of: key.tenant).map {
-                .rotateKey(key.name, expected: key.generation, wrapped: $0, isAutomatic: isAutomatic)
+                .rotateKey(key.name, expected: key.generation, wrapped: $0, cause: isAutomatic ? .policy : asked)
             }
         default:
             let wait = Int64(1 + random.draw(below: 20)) * Milliseconds.minute

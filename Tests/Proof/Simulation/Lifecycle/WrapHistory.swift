@@ -23,7 +23,7 @@ extension WrappedKeyMaterial {
 final class WrapHistory {
     struct Version {
         let key: SymbolicKey
-        let isAutomatic: Bool
+        let cause: RotationCause
         let createdInVaultAt: Int64?
         /// The true time from which it may be destroyed.
         var destructibleFrom: UInt64?
@@ -35,7 +35,7 @@ final class WrapHistory {
         /// A version as rows show it. Nothing is known of the material or the deadline that it had before.
         init(_ version: KeyVersion) {
             key = version.wrapped?.inner ?? 0
-            isAutomatic = version.isAutomatic
+            cause = version.cause
             createdInVaultAt = version.createdInVaultAt
             isDestroyed = version.state == .destroyed
             // A version that Vault did not give out has no receipt to wait for.

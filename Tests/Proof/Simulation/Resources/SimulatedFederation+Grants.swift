@@ -20,6 +20,7 @@ extension SimulatedFederation {
         var grant = Grant(principal: "spiffe://simulation/workload/till", actions: [.decrypt], expiresAt: Grant.noEnd)
         grant.id = id
         grant.issuer = servicePrincipal
+        grant.describesWithoutContext = id == "g1" && view.featureLevel >= FeatureLevel.awsSchedulesAndGrants
         if random.draw(below: 4) > 0 {
             grant.label = Grant.Label(
                 name: ["", "till", "shop"][random.draw(below: 3)],

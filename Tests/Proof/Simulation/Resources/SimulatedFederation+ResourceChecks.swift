@@ -62,10 +62,9 @@ extension SimulatedFederation {
         case (.createKey(let creation), _) where command.header.idempotency == nil: follow(creation, outcome, in: wraps)
         case (.access(let access), .accepted): followGrants(access, proposedAt: command.header.proposedAt, in: wraps)
         case (.changeTags, .updated(let key)) where key.tags.count > 1: events.note(.tagsMerged)
-        case (.rotateKey(_, let expected, _, let isAutomatic), .updated(let key)) where key.generation > expected:
-            if isAutomatic { events.note(.rotatedAutomatically) }
-            checker.require(
-                key.versions.last?.isAutomatic == isAutomatic, "I50", "a rotation of \(key.name) has the wrong mark")
+        case (.rotateKey(_, let expected, _, let cause), .updated(let key)) where key.generation > expected:
+            if cause == .policy { events.note(.rotatedAutomatically) }
+            checker.require(key.versions.last?.cause == cause, "I50", "a rotation of \(key.name) has the wrong mark")
         default: break
         }
     }

@@ -67,7 +67,7 @@ struct PartialKeyChangeTests {
         grant.label = Grant.Label(name: "a", retiringPrincipal: "")
         let commands: [KeyCommand.Body] = [
             .changeTags(name, TagChange()), .lifecycle(.cancelAndDisable(name)), .access(.createGrant(name, grant)),
-            .rotateKey(name, expected: 1, wrapped: wrapped, isAutomatic: true),
+            .rotateKey(name, expected: 1, wrapped: wrapped, cause: .policy),
         ]
         for command in commands { #expect(try group.refusal(of: command) == .upgradeNotFinished) }
     }
