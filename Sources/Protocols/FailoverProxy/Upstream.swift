@@ -45,7 +45,7 @@ final class Upstream: Sendable {
         self.logger = logger
         healthPath = HolderHealth.pathPrefix + placement
         let endpoint = Endpoint(host: address.host, port: address.port)
-        calls = HTTPConnections(endpoint: endpoint, tls: tls, requiresCloseNotify: true)
+        calls = HTTPConnections(endpoint: endpoint, tls: tls, requiresCloseNotify: true, announcesEarlyAnswers: true)
         checks = HTTPConnections(endpoint: endpoint, tls: tls, requiresCloseNotify: true)
     }
 

@@ -24,7 +24,11 @@ package struct HTTPPort: HTTPService {
     }
 
     package func screen(_ request: HTTPRequest) -> HTTPScreening {
-        HolderHealth.isRequested(by: request) ? .readBody(maximumBytes: 0) : api(of: request).screen(request)
+        if HolderHealth.isRequested(by: request) { return .readBody(maximumBytes: 0) }
+        let screening = api(of: request).screen(request)
+        // A proxy has sent the body already, and would need a new TLS connection for its next call.
+        guard case .refuse(let response) = screening, VaultWire.isProxied(request) else { return screening }
+        return .refuseAfterBody(response)
     }
 
     package func handle(_ exchange: HTTPExchange) {

@@ -6,7 +6,7 @@ package import NIOHTTP1
 package struct HolderHealth: Hashable, Sendable {
     package static let pathPrefix = "/healthz/"
     /// The answer of every other node. It gives no reason, because anybody can ask.
-    package static let unavailable = HTTPResponse(status: .serviceUnavailable, headers: ["cache-control": "no-store"])
+    package static let unavailable = HTTPResponse(status: .serviceUnavailable, headers: ["Cache-Control": "no-store"])
     private static let jurisdictionsHeader = "claviger-serve-plaintext-at"
     private static let regionHeader = "claviger-region"
 
@@ -39,7 +39,7 @@ package struct HolderHealth: Hashable, Sendable {
 
     package var response: HTTPResponse {
         var response = HTTPResponse(status: .ok, text: "\(ageMilliseconds)\n")
-        response.headers.add(name: "cache-control", value: "no-store")
+        response.headers.add(name: "Cache-Control", value: "no-store")
         response.headers.add(name: Self.jurisdictionsHeader, value: plaintextJurisdictions.joined(separator: ", "))
         if let region { response.headers.add(name: Self.regionHeader, value: region) }
         return response

@@ -24,6 +24,9 @@ package enum VaultWire {
         request.path.utf8.starts(with: pathPrefix.utf8)
     }
 
+    /// Whether a request of either API says that it comes from `claviger proxy`.
+    package static func isProxied(_ request: HTTPRequest) -> Bool { request.headers.contains(name: proxyHeader) }
+
     /// The token as it was sent; nil if there is none.
     package static func token(in headers: HTTPHeaders) -> String? {
         if let token = headers.first(name: "x-vault-token"), !token.isEmpty { return token }

@@ -43,6 +43,7 @@ package final class HTTPConnections: Sendable {
     private let endpoint: any HTTPEndpoint & Sendable
     private let tls: ForeignServerTLS?
     private let requiresCloseNotify: Bool
+    private let announcesEarlyAnswers: Bool
     private let idle = Mutex<[Connection]>([])
 
     /// - Parameter authorities: a PEM file to trust in place of the system's authorities.
@@ -63,13 +64,23 @@ package final class HTTPConnections: Sendable {
     ///   - tls: nil for cleartext.
     ///   - requiresCloseNotify: whether an answer without a stated length needs TLS's closing message, which proves
     ///     that the body is whole. Many small servers never send it.
-    package convenience init(endpoint: any HTTPEndpoint & Sendable, tls: NIOSSLContext?, requiresCloseNotify: Bool) {
+    ///   - announcesEarlyAnswers: whether the server says `Connection: close` whenever it answers before it has read
+    ///     the whole request. Only then is a connection kept after an error.
+    package convenience init(
+        endpoint: any HTTPEndpoint & Sendable, tls: NIOSSLContext?, requiresCloseNotify: Bool,
+        announcesEarlyAnswers: Bool = false
+    ) {
         self.init(
-            endpoint: endpoint, verifying: tls.map(ForeignServerTLS.init), requiresCloseNotify: requiresCloseNotify)
+            endpoint: endpoint, verifying: tls.map(ForeignServerTLS.init), requiresCloseNotify: requiresCloseNotify,
+            announcesEarlyAnswers: announcesEarlyAnswers)
     }
 
     /// For a server whose certificate may have to show a configured name.
-    package init(endpoint: any HTTPEndpoint & Sendable, verifying tls: ForeignServerTLS?, requiresCloseNotify: Bool) {
+    package init(
+        endpoint: any HTTPEndpoint & Sendable, verifying tls: ForeignServerTLS?, requiresCloseNotify: Bool,
+        announcesEarlyAnswers: Bool = false
+    ) {
+        self.announcesEarlyAnswers = announcesEarlyAnswers
         self.endpoint = endpoint
         self.tls = tls
         self.requiresCloseNotify = requiresCloseNotify
@@ -103,7 +114,8 @@ package final class HTTPConnections: Sendable {
                 channel.pipeline.fireErrorCaught(CancellationError())
             }
             // A server may refuse before it has read the whole request, and take the rest for the next one.
-            let isReusable = answer.head.isKeepAlive && (answer.head.status.code < 300 || body.isEmpty)
+            let isRequestRead = announcesEarlyAnswers || answer.head.status.code < 300 || body.isEmpty
+            let isReusable = answer.head.isKeepAlive && isRequestRead
             if isReusable { idle.withLock { $0.append(connection) } } else { connection.close() }
             return answer
         } catch {

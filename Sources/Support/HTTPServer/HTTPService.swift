@@ -31,4 +31,7 @@ package enum HTTPScreening: Sendable {
     /// The server sends the response instead of `100 Continue`. If the request has a body, the server discards it
     /// and closes the connection.
     case refuse(HTTPResponse)
+    /// As `refuse`, but the connection stays open: the server discards the body, and then sends the response. That
+    /// holds for a body of up to `maximumBodyBytes` whose client does not wait for `100 Continue`.
+    case refuseAfterBody(HTTPResponse)
 }

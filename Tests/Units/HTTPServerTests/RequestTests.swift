@@ -7,7 +7,7 @@ import Testing
 @Suite(.timeLimit(.minutes(2))) struct RequestTests {
     @Test func `a response has exactly the service's headers, its length and its body`() async throws {
         let text = try await TestServer().exchange(get("/a", headers: closeHeader))
-        let head = "HTTP/1.1 200 OK\r\ncontent-type: text/plain\r\ncontent-length: 9\r\nconnection: close\r\n\r\n"
+        let head = "HTTP/1.1 200 OK\r\nContent-Type: text/plain\r\nContent-Length: 9\r\nConnection: close\r\n\r\n"
         #expect(text == head + "GET /a []")
     }
 
@@ -39,15 +39,15 @@ import Testing
     @Test func `an HTTP 1_0 connection stays open only on request`() async throws {
         let text = try await TestServer().exchange(
             "GET /a HTTP/1.0\r\nconnection: keep-alive\r\n\r\nGET /b HTTP/1.0\r\n\r\n")
-        #expect(text.contains("connection: keep-alive\r\n\r\nGET /a []HTTP/1.0 200"))
-        #expect(text.hasSuffix("connection: close\r\n\r\nGET /b []"))
+        #expect(text.contains("Connection: keep-alive\r\n\r\nGET /a []HTTP/1.0 200"))
+        #expect(text.hasSuffix("Connection: close\r\n\r\nGET /b []"))
     }
 
     @Test func `a response to HEAD has no body, and a 204 no length either`() async throws {
         let text = try await TestServer().exchange(
             "HEAD /a HTTP/1.1\r\n\r\n" + get("/no-content", headers: closeHeader))
-        #expect(text.contains("content-length: 10\r\n\r\nHTTP/1.1 204 "))
-        #expect(text.hasSuffix("204 No Content\r\ncontent-type: text/plain\r\nconnection: close\r\n\r\n"))
+        #expect(text.contains("Content-Length: 10\r\n\r\nHTTP/1.1 204 "))
+        #expect(text.hasSuffix("204 No Content\r\nContent-Type: text/plain\r\nConnection: close\r\n\r\n"))
     }
 
     @Test func `pipelined requests are answered in order, also before a malformed one`() async throws {
@@ -90,6 +90,23 @@ import Testing
         #expect(test.service.handled == 1)
     }
 
+    @Test func `a refusal after the body keeps the connection, and the body is no request`() async throws {
+        let test = try await TestServer()
+        let body = get("/hidden")
+        let refused = post("/patient", headers: "content-length: \(body.utf8.count)\r\n") + body
+        let text = try await test.exchange(refused + get("/a", headers: closeHeader))
+        #expect(text.statusCodes == [421, 200])
+        #expect(text.hasSuffix("GET /a []"))
+    }
+
+    @Test(arguments: [
+        "content-length: 11\r\n", "transfer-encoding: chunked\r\n", "expect: 100-continue\r\ncontent-length: 2\r\n",
+    ])
+    func `no refusal waits for a body that is large or may never come`(headers: String) async throws {
+        let test = try await TestServer { $0.maximumBodyBytes = 10 }
+        #expect(try await test.exchange(post("/patient", headers: headers)).statusCodes == [421])
+    }
+
     @Test func `the task of a request is cancelled when its client disconnects`() async throws {
         let test = try await TestServer()
         let connection = try await test.connect()
@@ -101,7 +118,7 @@ import Testing
 
     @Test func `a request for another protocol is answered in HTTP and ends the connection`() async throws {
         let text = try await TestServer().exchange(get("/a", headers: "connection: upgrade\r\nupgrade: h2c\r\n"))
-        #expect(text.hasSuffix("connection: close\r\n\r\nGET /a []"))
+        #expect(text.hasSuffix("Connection: close\r\n\r\nGET /a []"))
     }
 
     @Test(arguments: [

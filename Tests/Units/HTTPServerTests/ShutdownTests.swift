@@ -20,8 +20,8 @@ import Testing
         #expect(await eventually { (try? await test.connect()) == nil })
         uploading.send("ab")
         exchange.respond(HTTPResponse(status: .ok, text: "done"))
-        #expect(try await uploading.receiveUntilClosed().hasSuffix("connection: close\r\n\r\nPOST /a [ab]"))
-        #expect(try await busy.receiveUntilClosed().hasSuffix("connection: close\r\n\r\ndone"))
+        #expect(try await uploading.receiveUntilClosed().hasSuffix("Connection: close\r\n\r\nPOST /a [ab]"))
+        #expect(try await busy.receiveUntilClosed().hasSuffix("Connection: close\r\n\r\ndone"))
         await shutdown.value
         #expect(test.service.handled == 2)
     }

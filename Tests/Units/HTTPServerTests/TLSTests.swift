@@ -92,6 +92,6 @@ import Transport
         let exchange = try await test.service.nextHeld()
         try #require(exchange.request.caller.certificate).drain()
         exchange.respond(HTTPResponse(status: .ok, text: "done"))
-        #expect(try await connection.receiveUntilClosed().hasSuffix("connection: close\r\n\r\ndone"))
+        #expect(try await connection.receiveUntilClosed().hasSuffix("Connection: close\r\n\r\ndone"))
     }
 }

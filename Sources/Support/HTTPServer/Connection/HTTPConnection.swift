@@ -16,7 +16,7 @@ final class HTTPConnection: ChannelDuplexHandler {
         case idle
         case readingHead
         case readingBody(of: HTTPRequest, maximumBytes: Int)
-        /// The service has refused a request without a body. The decoder's next part is the end of that request.
+        /// The service has refused a request, whose end the response waits for. Its body is discarded.
         case refusing(HTTPRequest, with: HTTPResponse)
         case handling(HTTPExchange)
         /// No further request is served, and input is discarded.
@@ -185,16 +185,24 @@ final class HTTPConnection: ChannelDuplexHandler {
         if let refusal { return reject(.certificateRefused(refusal), request: request) }
         guard request.hasKnownMethod else { return reject(.unknownMethod, request: request) }
         switch service.screen(request) {
-        case .refuse(let response) where request.mayHaveBody(above: 0) || !request.allowsNextRequest:
-            sendLast(response, to: request, lingers: true)
         case .refuse(let response):
-            phase = .refusing(request, with: response)
+            refuse(request, with: response, discardingUpTo: 0)
+        case .refuseAfterBody(let response):
+            refuse(
+                request, with: response, discardingUpTo: request.expectsContinue ? 0 : configuration.maximumBodyBytes)
         case .readBody(let maximumBytes, let isStranger, let findings):
             body.isFromStranger = isStranger
             request.findings = findings
             let limit = maximumBytes.map { min($0, configuration.maximumLargeBodyBytes) }
             beginBody(of: request, maximumBytes: limit ?? configuration.maximumBodyBytes)
         }
+    }
+
+    private func refuse(_ request: HTTPRequest, with response: HTTPResponse, discardingUpTo bytes: Int) {
+        guard request.allowsNextRequest, !request.mayHaveBody(above: bytes) else {
+            return sendLast(response, to: request, lingers: true)
+        }
+        phase = .refusing(request, with: response)
     }
 
     private func beginBody(of request: HTTPRequest, maximumBytes: Int) {

@@ -29,6 +29,7 @@ final class TestService: HTTPService {
     func screen(_ request: HTTPRequest) -> HTTPScreening {
         switch request.path {
         case "/elsewhere": .refuse(HTTPResponse(status: .misdirectedRequest, text: "elsewhere"))
+        case "/patient": .refuseAfterBody(HTTPResponse(status: .misdirectedRequest, text: "patient"))
         case "/small": .readBody(maximumBytes: 4)
         case "/upload", "/count", "/hold": .readBody(maximumBytes: .max)
         case "/stranger": .readBody(maximumBytes: .max, isStranger: true)
