@@ -30,7 +30,7 @@ struct LocalCommand: ParsableCommand {
         var apply = true
 
         func run() async throws {
-            let federation = try local.federation()
+            let federation = try local.federationToStart()
             try kmip.apply(to: federation, daemon: daemon)
             if apply, only.isEmpty {
                 try await LocalApply(federation: federation, daemon: daemon, consent: consent).run()
@@ -148,7 +148,8 @@ struct LocalOptions: ParsableArguments {
 
     @Option(
         help: ArgumentHelp(
-            "The topology file. The default is the one last used in the directory, or topology/local.yaml.",
+            "The topology file. The default is the one last used in the directory, or topology/local.yaml. Without "
+                + "either, `local up` writes one with six nodes into the directory.",
             valueName: "file"))
     var topology: String?
 
@@ -157,6 +158,18 @@ struct LocalOptions: ParsableArguments {
     func federation() throws -> LocalFederation {
         let layout = try directory.layout()
         let path = try topology ?? layout.topologyPath(remedy: "specify a topology file with --topology")
+        return try LocalFederation(topologyPath: path, layout: layout)
+    }
+
+    /// As `federation`, but a directory without a federation gets the standard topology if there is no other.
+    func federationToStart() throws -> LocalFederation {
+        let layout = try directory.layout()
+        let isNew = layout.recordedTopologyPath() == nil && layout.nodeNames().isEmpty
+        guard topology == nil, isNew, !TextFile.exists(LocalLayout.checkoutTopologyPath) else {
+            return try federation()
+        }
+        let path = try layout.provideStandardTopology()
+        Console.progress("the topology is \(path); to change the federation, edit it and run this command again")
         return try LocalFederation(topologyPath: path, layout: layout)
     }
 

@@ -197,12 +197,15 @@ extension LocalLayout {
         return (applied.endpoints + topology.endpoints).map { ClientEndpoint(host: $0.host, port: $0.port) }
     }
 
+    /// The topology that a checkout has, from its root.
+    static let checkoutTopologyPath = "topology/local.yaml"
+
     /// The topology that was last used in the directory, or the one that a checkout has.
     ///
     /// - Parameter remedy: how the command names another file, for the error if there is none.
     func topologyPath(remedy: String) throws -> String {
         let recorded = recordedTopologyPath()
-        let path = recorded ?? "topology/local.yaml"
+        let path = recorded ?? Self.checkoutTopologyPath
         if TextFile.exists(path) { return path }
         let problem =
             recorded == nil
