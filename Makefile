@@ -105,6 +105,9 @@ $(COLLECTORS)/usr/sbin/rsyslogd $(COLLECTORS)/usr/sbin/haproxy &:
 deps-aws: deps-interop ## install the clients of AWS KMS that the long tests run; needs micromamba
 	@tools/install-aws-clients
 
+deps-go: deps-interop deps-protos ## unpack the generators and the protobuf library for the test of the Go example
+	@tools/install-go-protobuf
+
 deps-vault: deps-python ## install the clients of Vault that the long tests run; needs micromamba
 	@tools/install-vault-clients
 
