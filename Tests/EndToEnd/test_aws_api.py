@@ -1,11 +1,13 @@
 """The AWS KMS API, as boto3 uses it."""
 
+import http.client
 import json
 import secrets
 import signal
 import time
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
+from urllib.parse import urlsplit
 
 import pytest
 from aws_site import ALL_RIGHTS, HOLDERS, AWSSite, refused, three_nodes, works
@@ -212,6 +214,67 @@ def test_rotation_shows_the_tenants_default_and_who_asked(site, scope, kms, key)
     assert kinds() == ["ON_DEMAND", "AUTOMATIC"]
     kms.disable_key_rotation(KeyId=key)
     assert not kms.get_key_rotation_status(KeyId=key)["KeyRotationEnabled"]
+
+
+def test_a_grant_s_constraint_binds_uses_and_not_describe_key(site, scope, kms, key):
+    grantee = site.user(scope, "till", actions=[])
+    till = site.client(grantee)
+    account = kms.describe_key(KeyId=key)["KeyMetadata"]["AWSAccountId"]
+    terms = {"GranteePrincipal": f"arn:aws:iam::{account}:user/till"}
+    terms["Constraints"] = {"EncryptionContextEquals": {"shop": "berlin"}}
+    kms.create_grant(KeyId=key, Operations=["Encrypt", "DescribeKey"], **terms)
+    assert till.describe_key(KeyId=key)["KeyMetadata"]["KeyId"] == key
+    assert works(till.encrypt, KeyId=key, Plaintext=b"x", EncryptionContext={"shop": "berlin"})
+    refused("AccessDenied", till.encrypt, KeyId=key, Plaintext=b"x")
+    mac = kms.create_key(KeySpec="HMAC_256", KeyUsage="GENERATE_VERIFY_MAC")["KeyMetadata"]["KeyId"]
+    refused("Validation", kms.create_grant, KeyId=mac, Operations=["GenerateMac"], **terms)
+
+
+def test_errors_and_ids_are_those_that_aws_answers(kms, key):
+    for name in ["orders", "alias/two words"]:
+        refused("Validation", kms.create_alias, AliasName=name, TargetKeyId=key)
+    tags = [{"TagKey": f"k{number}", "TagValue": ""} for number in range(51)]
+    refused("Tag", kms.create_key, Tags=tags)
+    kms.tag_resource(KeyId=key, Tags=tags[:50])
+    refused("Tag", kms.tag_resource, KeyId=key, Tags=tags[50:])
+    assert kms.rotate_key_on_demand(KeyId=key)["KeyId"] == key
+    pair = kms.create_key(KeySpec="ECC_NIST_P256", KeyUsage="SIGN_VERIFY")["KeyMetadata"]["KeyId"]
+    kms.disable_key(KeyId=pair)
+    refused("Disabled", kms.rotate_key_on_demand, KeyId=pair)
+
+
+def test_encapsulate_makes_nothing_that_decapsulate_cannot_open(site, scope, kms):
+    key = kms.create_key(KeySpec="ML_KEM_768", KeyUsage="ENCAPSULATE_DECAPSULATE")["KeyMetadata"]["KeyId"]
+    call = {"KeyId": key, "EncapsulationAlgorithm": "ML_KEM"}
+    blob = kms.encapsulate(**call)["SharedSecretCiphertextBlob"]
+    assert "refuses Encapsulate and Decapsulate" in site.claviger(f"key rotate {scope}/{key}").stderr
+    assert "was rotated" in refused("KMSInvalidState", kms.encapsulate, **call)
+    assert "was rotated" in refused("KMSInvalidState", kms.decapsulate, **call, SharedSecretCiphertextBlob=blob)
+
+
+def callers_of(ports):
+    """Returns the clients' ends of the connections to these ports, also of those that were closed lately."""
+    rows = [line.split()[1:3] for line in Path("/proc/net/tcp").read_text().splitlines()[1:]]
+    servers = {f"0100007F:{port:04X}" for port in ports}
+    return {one for row in rows for one, other in (row, row[::-1]) if other in servers}
+
+
+def test_the_proxy_spells_headers_as_the_originals_and_keeps_its_connection_after_errors(site, user):
+    with site.proxy() as url:
+        kms = site.client(user, url)
+        client = http.client.HTTPConnection(urlsplit(url).netloc)
+        before = callers_of(site.ports.values())
+        for _ in range(20):
+            refused("NotFound", kms.encrypt, KeyId=UNKNOWN_KEY, Plaintext=b"x")
+            # A node refuses the first of them by its head.
+            for path in ["/", "/v1/transit/encrypt/orders"]:
+                client.request("POST", path, body=b"{}")
+                answer = client.getresponse()
+                assert answer.read() and answer.status in (400, 403)
+                assert {"Content-Length", "Content-Type"} <= set(answer.headers.keys())
+        client.close()
+        # A busy node can miss a health check, which costs its connections.
+        assert len(callers_of(site.ports.values()) - before) < 15
 
 
 def test_nothing_that_restricts_a_call_is_ignored(site, user, kms, key):

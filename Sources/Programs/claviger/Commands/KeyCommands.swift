@@ -92,6 +92,7 @@ struct KeyCommand: ParsableCommand {
                 return rotated.awaitsPartners ? await awaitPartners(of: rotated, by: client) : rotated
             }
             if hasCaches { await warnOfCaches(of: row.name) }
+            if let warning = row.sharedSecretWarning { Console.complain("warning: \(warning)") }
             guard let newest = row.versions.last, newest.state == KeyStatus.pending.text else { return }
             guard row.awaitsPartners == true else {
                 return Console.complain(

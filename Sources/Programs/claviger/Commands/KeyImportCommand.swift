@@ -96,6 +96,7 @@ extension KeyCommand {
                     request, wrapped: wrapped, wrappingKey: wrapping, expires: end, timeout: timeout
                 ).key
             }
+            if newVersion, let warning = row.sharedSecretWarning { Console.complain("warning: \(warning)") }
             if let newest = row.versions.last, newest.state == "pending" {
                 Console.complain(
                     "version \(newest.version) is pending, because a holder does not answer. It comes into use "

@@ -244,6 +244,16 @@ enum KeyLifecycleCommands {
             { $0 }
             let rule = "after " + bounds.joined(separator: " or ") + (row.inherited ? ", by the tenant's default" : "")
             try federation.output.item(row, text: "\(subject) rotates \(bounds.isEmpty ? "only manually" : rule)")
+            if choices > 0, !bounds.isEmpty { await warnOfSharedSecrets() }
+        }
+
+        /// A tenant's default needs no warning, because it holds for AES keys only.
+        private func warnOfSharedSecrets() async {
+            guard name.count(where: { $0 == "/" }) > 1,
+                let key = try? await federation.use({ try await $0.describeKey(name) }),
+                let warning = SharedSecretWarning.text(key: key.name, algorithm: key.algorithm, purpose: key.purpose)
+            else { return }
+            Console.complain("warning: \(warning)")
         }
     }
 }

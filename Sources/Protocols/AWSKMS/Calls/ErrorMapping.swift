@@ -40,8 +40,9 @@ extension AWSError {
 
     private static func code(for refusal: Refusal) -> Code {
         switch refusal.reason {
-        case .tooManyTags, .resourceBodyTooLarge, .resourceEntrySize: .limitExceeded
-        case .malformedTag, .duplicateTag: .tag
+        case .resourceBodyTooLarge, .resourceEntrySize: .limitExceeded
+        // SDKs would take `limitExceeded` for throttling, and repeat the call.
+        case .tooManyTags, .malformedTag, .duplicateTag: .tag
         case .placementBeingRestored, .placementAwaitsRedo, .placementHeld, .placementBeingDiscarded: .kmsInternal
         default: code(for: refusal.code)
         }
@@ -103,8 +104,25 @@ extension AWSCall {
             if let key = presentKey(where: { state(of: $0) == .pendingDeletion }) { return .pendingDeletion(key) }
             guard action == .cancelDestruction, let key = foundKeys.last else { return AWSError(error) }
             return AWSError(.kmsInvalidState, "\(key.arn) is not pending deletion.")
-        default: return AWSError(error)
+        default:
+            guard error.code == .ciphertextRejected, action == .asymmetricDecrypt, let key = foundKeys.last?.key,
+                let untried = unusableVersions(of: key)
+            else { return AWSError(error) }
+            return AWSError(.invalidCiphertext, "No usable version of the key opens the ciphertext. \(untried)")
         }
+    }
+
+    /// Names the versions that cannot open or verify now, so that what they have made is not taken for damaged.
+    func unusableVersions(of key: Key, among numbers: [UInt32]? = nil) -> String? {
+        let now = core.wallClock()
+        let unusable = key.versions.filter { version in
+            let isMeant = numbers?.contains(version.number.rawValue) ?? true
+            return isMeant && key.obstacle(to: .process, version: version.number, at: now) != nil
+        }
+        guard let newest = unusable.last else { return nil }
+        let others = unusable.count > 1 ? ", or one of \(unusable.count - 1) earlier ones that are unusable too" : ""
+        let status = key.status(of: newest, at: now).text
+        return "It may be from version \(newest.number), which is \(status)\(others). See `claviger key show`."
     }
 
     /// `resource` is the caller's name for the key.

@@ -109,6 +109,12 @@ package struct Parameters: Sendable {
         return value
     }
 
+    /// Checks the characters that the names of aliases and grants may have.
+    static func checkIsName(_ text: String, of name: String) throws(AWSError) {
+        if text.allSatisfy({ $0.isASCII && ($0.isLetter || $0.isNumber || ":/_-".contains($0)) }) { return }
+        throw violation(name, "satisfy regular expression pattern: ^[a-zA-Z0-9:/_-]+$")
+    }
+
     /// The form of message that users of AWS know.
     static func violation(_ name: String, shown: String = "", _ constraint: String) -> AWSError {
         AWSError(

@@ -49,7 +49,11 @@ extension AWSCall {
     private func aliasName(in input: Parameters) throws(AWSError) -> String {
         let text = try input.requiredText("AliasName", length: 1...256)
         let name = String(text.dropFirst(KeyIdentifier.aliasPrefix.count))
-        guard text.hasPrefix(KeyIdentifier.aliasPrefix), AliasName.isPath(name) else {
+        try Parameters.checkIsName(text, of: "AliasName")
+        guard text.hasPrefix(KeyIdentifier.aliasPrefix) else {
+            throw AWSError(.validation, "An alias must start with the prefix \"alias/\".")
+        }
+        guard AliasName.isPath(name) else {
             throw AWSError(
                 .invalidAliasName, "An alias is alias/ followed by 1 to 250 characters of A-Z, a-z, 0-9, /, _ and -.")
         }

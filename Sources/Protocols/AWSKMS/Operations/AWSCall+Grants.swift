@@ -31,6 +31,12 @@ extension AWSCall {
             let names = possible.map(GrantOperation.name(of:)).joined(separator: ", ")
             try await refuse(key, with: AWSError(.validation, "A grant on this key allows one or more of \(names)."))
         }
+        // Such a grant could never allow a use, because calls with other keys bring no context.
+        if !grant.context.isEmpty, key.key.algorithm != .aes256, grant.actions != [.describeKey] {
+            let message = "Only a key of \(KeySpec.symmetric) is used with an encryption context. Omit Constraints."
+            try await refuse(key, with: AWSError(.validation, message))
+        }
+        grant.describesWithoutContext = !grant.context.isEmpty && grant.actions.contains(.describeKey)
         let callID = try request.idempotencyKey()
         let made = try await services.grants.createGrant(
             grant, on: key.name, distinction: input.has("Name") ? [] : callID, idempotencyKey: callID, in: context
@@ -125,9 +131,7 @@ extension AWSCall {
         let grantee = try Parameters.required(principal("Grantee", of: input), "GranteePrincipal")
         var grant = Grant(principal: grantee, actions: [], expiresAt: Grant.noEnd)
         let name = try input.text("Name", length: 1...256) ?? ""
-        guard name.allSatisfy({ $0.isASCII && ($0.isLetter || $0.isNumber || ":/_-".contains($0)) }) else {
-            throw Parameters.violation("Name", "satisfy regular expression pattern: ^[a-zA-Z0-9:/_-]+$")
-        }
+        try Parameters.checkIsName(name, of: "Name")
         grant.label = Grant.Label(
             name: name, retiringPrincipal: try principal("Retiring", of: input) ?? "", listsRetiring: listsRetiring)
         guard let constraints = try input.structure("Constraints") else { return grant }

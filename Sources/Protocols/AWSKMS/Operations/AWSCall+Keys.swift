@@ -54,10 +54,7 @@ extension AWSCall {
         enabled.isEnabled = true
         if action == .enableKey, state(of: enabled) != .enabled {
             let status = enabled.status(at: core.wallClock()).text
-            var advice = "To encrypt or sign again, run `claviger key enable` and then `claviger key rotate`."
-            if enabled.versions.contains(where: { $0.state == .suspended }) {
-                advice = "A restore has done that. To read earlier data, run `claviger key deactivate`. \(advice)"
-            }
+            let advice = Self.adviceOnEnabling(enabled)
             try await refuse(key, with: AWSError(.kmsInvalidState, "\(key.arn) is \(status). \(advice)"))
         }
         _ = try await keys.keys.setEnabled(
@@ -92,6 +89,17 @@ extension AWSCall {
     }
 
     static func isListed(_ key: Key) -> Bool { !key.isDestroyed && KeySpec(of: key) != nil }
+
+    /// What brings a key back into use that enabling alone does not.
+    private static func adviceOnEnabling(_ key: Key) -> String {
+        if key.origin != nil { return "It is the copy of a partner's key: see `claviger subscription list`." }
+        if key.primaryVersion?.state == .awaitingActivation { return "A KMIP client must activate it." }
+        if key.isHalfMoved { return "It protects nothing until `claviger migrate vault` has moved all its versions." }
+        let command = key.isImported && !key.isFromVault ? "import --new-version" : "rotate"
+        let advice = "To encrypt or sign again, run `claviger key enable` and then `claviger key \(command)`."
+        guard key.versions.contains(where: { $0.state == .suspended }) else { return advice }
+        return "A restore has done that. To read earlier data, run `claviger key deactivate`. \(advice)"
+    }
 
     private static func specOfNewKey(_ input: Parameters) throws(AWSError) -> KeySpec {
         let present = try input.word("KeySpec", of: KeySpec.names)

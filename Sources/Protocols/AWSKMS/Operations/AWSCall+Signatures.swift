@@ -25,7 +25,8 @@ extension AWSCall {
         let key = try await usableKey(of: input, with: scheme)
         let verdict = try await keys.crypto.verify(
             signature: signature, of: message, key: reference(to: key), in: context)
-        guard accept(verdict, or: AWSError(.kmsInvalidSignature, "The signature is not valid.")) else { return .empty }
+        let invalid = AWSError(.kmsInvalidSignature, "The signature is not valid.")
+        guard accept(verdict, of: key, or: invalid) else { return .empty }
         return JSON(["KeyId": .string(key.arn), "SignatureValid": .bool(true), "SigningAlgorithm": .string(scheme)])
     }
 
@@ -43,7 +44,7 @@ extension AWSCall {
         let mac = try input.requiredBlob("Mac", length: Self.proofLength)
         let key = try await usableKey(of: input, with: scheme)
         let verdict = try await keys.crypto.verify(mac: mac, of: message, key: reference(to: key), in: context)
-        guard accept(verdict, or: AWSError(.kmsInvalidMac, "The MAC is not valid.")) else { return .empty }
+        guard accept(verdict, of: key, or: AWSError(.kmsInvalidMac, "The MAC is not valid.")) else { return .empty }
         return JSON(["KeyId": .string(key.arn), "MacValid": .bool(true), "MacAlgorithm": .string(scheme)])
     }
 
@@ -65,7 +66,7 @@ extension AWSCall {
     func deriveSharedSecret(_ input: Parameters) async throws -> JSON {
         let scheme = try input.requiredWord("KeyAgreementAlgorithm", of: ["ECDH"])
         let peer = try input.requiredBlob("PublicKey", length: 1...8192)
-        let key = try await usableKey(of: input, with: scheme)
+        let key = try await keyOfSharedSecrets(in: input, with: scheme)
         let secret = try await keys.crypto.agree(with: peer, key: reference(to: key), in: context)
         return JSON([
             "KeyId": .string(key.arn), "SharedSecret": .blob(secret.bytes), "KeyAgreementAlgorithm": .string(scheme),
@@ -75,7 +76,7 @@ extension AWSCall {
 
     func encapsulate(_ input: Parameters) async throws -> JSON {
         let scheme = try input.requiredWord("EncapsulationAlgorithm", of: ["ML_KEM"])
-        let key = try await usableKey(of: input, with: scheme)
+        let key = try await keyOfSharedSecrets(in: input, with: scheme)
         let made = try await keys.crypto.encapsulate(reference(to: key), in: context)
         return JSON([
             "KeyId": .string(key.arn), "SharedSecret": .blob(made.plaintext),
@@ -86,11 +87,24 @@ extension AWSCall {
     func decapsulate(_ input: Parameters) async throws -> JSON {
         let scheme = try input.requiredWord("EncapsulationAlgorithm", of: ["ML_KEM"])
         let ciphertext = try input.requiredBlob("SharedSecretCiphertextBlob", length: Self.proofLength)
-        let key = try await usableKey(of: input, with: scheme)
+        let key = try await keyOfSharedSecrets(in: input, with: scheme)
         let secret = try await keys.crypto.decapsulate(ciphertext, key: reference(to: key), in: context)
         return JSON([
             "KeyId": .string(key.arn), "SharedSecret": .blob(secret.bytes), "EncapsulationAlgorithm": .string(scheme),
         ])
+    }
+
+    /// Every version would answer with another secret and no error, and this API cannot name one. Encapsulate is
+    /// refused too, so that it makes nothing that Decapsulate cannot open.
+    private func keyOfSharedSecrets(in input: Parameters, with scheme: String) async throws -> NamedKey {
+        let key = try await usableKey(of: input, with: scheme)
+        guard key.key.versions.count > 1 else { return key }
+        try await requireEnabled(key)
+        let command = key.key.purpose == .keyAgreement ? "agree" : "decapsulate"
+        let message =
+            "\(key.arn) was rotated. Each of its versions gives another secret, and this API cannot name one. "
+            + "Create another key, and move the alias. For earlier secrets, run `claviger \(command) --version N`."
+        try await refuse(key, with: AWSError(.kmsInvalidState, message))
     }
 
     private func signedMessage(of input: Parameters) throws -> (scheme: String, message: SignatureRequest) {
@@ -110,10 +124,12 @@ extension AWSCall {
     }
 
     /// The API never answers `false`. The service has recorded the verdict, so only the answer becomes an error.
-    private func accept(_ verdict: SignatureVerdict, or invalid: AWSError) -> Bool {
+    private func accept(_ verdict: SignatureVerdict, of key: NamedKey, or invalid: AWSError) -> Bool {
         switch verdict.finding {
         case .valid: return true
-        case .invalid: request.replaceAnswer(with: invalid)
+        case .invalid(let untried):
+            let doubt = unusableVersions(of: key.key, among: untried)
+            request.replaceAnswer(with: doubt.map { AWSError(invalid.code, "\(invalid.message) \($0)") } ?? invalid)
         case .unusable(let version, let reason, _):
             request.replaceAnswer(
                 with: AWSError(.kmsInvalidState, "Version \(version) of the key made it, and \(reason)."))

@@ -9,7 +9,8 @@ extension TransitKey {
 
     var typeName: String { type?.rawValue ?? key.algorithm.rawValue }
 
-    func reply(named name: TransitKeyName) -> VaultReply {
+    /// `now` is in milliseconds since 1970.
+    func reply(named name: TransitKeyName, at now: Int64) -> VaultReply {
         let encrypts = key.purpose == .encryptDecrypt
         let oldest = key.oldestAvailableVersion
         let macKeySize = key.transit.macKeySize == 0 ? defaultMACKeySize : key.transit.macKeySize
@@ -35,7 +36,7 @@ extension TransitKey {
             "supports_signing": .bool(key.purpose == .signVerify),
             "supports_derivation": .bool(type == .aes256),
         ])
-        return .data(data, warnings: warnings)
+        return .data(data, warnings: warnings + warningsOfStates(at: now))
     }
 
     /// Ed25519 and ML-DSA keys are raw bytes in base64, and all others are PEM.
@@ -61,7 +62,21 @@ extension TransitKey {
             warnings.append("version \(pending.number) is pending, and becomes the latest once every holder has it")
         }
         if publicKeys == nil { warnings.append("the public keys are omitted: they require the right getPublicKey") }
-        if !key.isEnabled { warnings.append("the key is disabled") }
+        return warnings
+    }
+
+    /// Vault's fields cannot show the states that other protocols make, and would pass such a key for a usable one.
+    private func warningsOfStates(at now: Int64) -> [String] {
+        let status = key.status(at: now)
+        var warnings = status == .active ? [] : ["the key is \(status.text)"]
+        if let latest = key.primaryVersion, latest.state.isEnding, !versions.isEmpty {
+            warnings.append("the latest version is \(latest.state.text)")
+        }
+        for unusable in [KeyStatus.compromised, .disabled, .expired] where unusable != status {
+            let numbers = versions.filter { key.status(of: $0, at: now) == unusable }.map { "\($0.number)" }
+            if numbers.isEmpty { continue }
+            warnings.append("these versions are \(unusable.text): \(numbers.joined(separator: ", "))")
+        }
         return warnings
     }
 

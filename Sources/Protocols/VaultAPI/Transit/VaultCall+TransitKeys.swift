@@ -1,6 +1,7 @@
 import HTTPFormats
 import KeyModel
 import NIOHTTP1
+import ServiceCore
 import Sovereignty
 import StrictJSON
 import TransitOperations
@@ -19,13 +20,13 @@ extension VaultCall {
 
     func readKey() async throws -> VaultReply {
         let name = try transitKeyName()
-        return try await transit.describe(name, in: context).reply(named: name)
+        return try await transit.describe(name, in: context).reply(named: name, at: core.wallClock())
     }
 
     func createKey() async throws -> VaultReply {
         let name = try transitKeyName()
         let (key, isNew) = try await transit.create(name, in: mount(), as: parameters.newKey(), context: context)
-        var reply = key?.reply(named: name) ?? VaultReply(.none, status: .ok)
+        var reply = key?.reply(named: name, at: core.wallClock()) ?? VaultReply(.none, status: .ok)
         if !isNew { reply.warnings.append("key \(name.name) already existed") }
         return reply
     }
@@ -39,12 +40,13 @@ extension VaultCall {
         change.allowsDeletion = try parameters.bool("deletion_allowed")
         change.rotationAge = try parameters.rotationAge()
         return try await transit.configure(name, change, idempotencyKey: idempotencyKey(), in: context).reply(
-            named: name)
+            named: name, at: core.wallClock())
     }
 
     func rotateKey() async throws -> VaultReply {
         let name = try transitKeyName()
-        return try await transit.rotate(name, idempotencyKey: idempotencyKey(), in: context).reply(named: name)
+        return try await transit.rotate(name, idempotencyKey: idempotencyKey(), in: context).reply(
+            named: name, at: core.wallClock())
     }
 
     func trimKey() async throws -> VaultReply {
@@ -54,7 +56,7 @@ extension VaultCall {
         }
         let key = try await transit.trim(
             name, below: KeyVersionNumber(version), idempotencyKey: idempotencyKey(), in: context)
-        return key.reply(named: name)
+        return key.reply(named: name, at: core.wallClock())
     }
 
     func deleteKey() async throws -> VaultReply {

@@ -86,7 +86,9 @@ export async function rotate(key) {
     "p",
     {},
     `This adds version ${key.versions.length + 1}, which is used for new data once every holder has it. `,
-    "Data that older versions protect stays readable.",
+    ["agree", "encapsulate"].includes(key.purpose)
+      ? "Callers must then name the version of each secret. The AWS KMS API cannot, and refuses to use this key."
+      : "Data that older versions protect stays readable.",
   );
   const rotated = await change(key, "Rotate", body, { algorithm: key.algorithm });
   const newest = rotated?.versions.at(-1);
