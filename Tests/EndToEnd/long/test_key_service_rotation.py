@@ -69,6 +69,10 @@ def killer(tmp_path_factory) -> Path:
 
 @kinds(*CLASSES, "kmip")
 def test_a_kill_at_each_step_of_a_rewrap_loses_no_root_key(node: Node, service, killer: Path) -> None:
+    if service.kind == "awsKMS":
+        replicas = service.control("new_replicas")
+        service.key = replicas[0]
+        node.configure(kms=service.seal())
     plan = node.folder / "plan"
     node.variables = {"LD_PRELOAD": str(killer), "KILL_PLAN": str(plan)}
     node.start_and_settle()
@@ -82,10 +86,9 @@ def test_a_kill_at_each_step_of_a_rewrap_loses_no_root_key(node: Node, service, 
         "after /keyring.second",
     ):
         if service.kind == "awsKMS":
-            # A key of AWS has no versions, so its slot is replaced only when the key gets a new name.
-            service.key = re.sub(
-                r"^arn:[^:]+", "arn:aws" if "arn:aws:" not in service.key else "arn:aws-cn", service.key
-            )
+            # A key of AWS has no versions, so its slot is replaced only when the node moves to the key's replica.
+            replicas.reverse()
+            service.key = replicas[0]
             node.configure(kms=service.seal())
         elif service.kind == "kmip":
             # Nor has a KMIP key, whose slot is replaced when the server gets a new address.

@@ -26,6 +26,8 @@ import YAMLGuard
             ("eu0:shop global", ", universeDomain: Apis.Example", nil, "apis.example"),
             ("eu0:shop global", "", "apis.example", "apis.example"), ("123 global", "", "apis.example", "apis.example"),
             ("123 global", ", universeDomain: s3nsapis.fr", "apis.example", "s3nsapis.fr"),
+            ("123 global", ", credentialsEndpoint: 'https://sts.s3nsapis.fr'", nil, "s3nsapis.fr"),
+            ("123 global", ", endpoint: 'https://cloudkms.s3nsapis.fr'", "apis.example", "s3nsapis.fr"),
             ("example.com:shop europe-west3", "", nil, "googleapis.com"), ("shop us-east1", "", nil, "googleapis.com"),
         ] as [(String, String, String?, String)])
     func universes(place: String, fields: String, variable: String?, domain: String) throws {

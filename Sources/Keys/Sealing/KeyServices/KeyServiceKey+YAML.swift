@@ -78,18 +78,18 @@ extension KeyServiceKey {
         }
         let sign = GoogleUniverse.Sign(project: String(parts[1]), location: String(parts[3]))
         let declared = try entry.universe(fitting: sign)
+        let written = ["endpoint", "credentialsEndpoint"].compactMap { try? entry.printable($0).flatMap(WebURL.init) }
         // Google's own clients read this variable. It only chooses defaults, so it overrules nothing that is written.
         let ofPlatform = variables("GOOGLE_CLOUD_UNIVERSE_DOMAIN").flatMap { GoogleUniverse($0) }
-        let standard = declared ?? [ofPlatform, .ofPublic].compactMap(\.self).first(where: sign.allows)
+        let candidates = [declared] + written.map { GoogleUniverse(of: $0) } + [ofPlatform, .ofPublic]
+        let standard = candidates.compactMap(\.self).first(where: sign.allows)
         func address(_ name: String, service: String) throws(DocumentError) -> WebURL {
             guard standard != nil || entry.fields.optional(name) != nil else {
                 throw entry.keyValue.error(
                     "this key is in a sovereign cloud; write that cloud's domain into the field 'universeDomain'")
             }
             let url = try entry.url(name, default: standard.map { "https://\(service).\($0.domain)" })
-            guard let other = GoogleUniverse(of: url), !sign.allows(other) || other != declared ?? other else {
-                return url
-            }
+            guard let other = GoogleUniverse(of: url), other != standard else { return url }
             throw try entry.fields.required(name).error(
                 "this address belongs to the universe \(other.domain), and the key is in another one; remove the field")
         }

@@ -39,6 +39,12 @@ def new_key():
     return kms.create_key(None, "ENCRYPT_DECRYPT", "SYMMETRIC_DEFAULT", "", None).arn
 
 
+def new_replicas():
+    """Returns the two ARNs of a multi-Region key."""
+    key = kms.create_key(None, "ENCRYPT_DECRYPT", "SYMMETRIC_DEFAULT", "", None, multi_region=True)
+    return [key.arn, kms.replicate_key(key.id, "eu-central-1").arn]
+
+
 def new_session():
     return sts.assume_role(REGION, "node", role.arn, None, 3600, None)
 
@@ -46,6 +52,7 @@ def new_session():
 CONTROLS = {
     "allow": allow,
     "new_key": new_key,
+    "new_replicas": new_replicas,
     "end_sessions": lambda: sts.assumed_roles.clear(),
     "disable": kms.disable_key,
     "enable": kms.enable_key,
