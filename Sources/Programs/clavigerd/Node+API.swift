@@ -58,7 +58,7 @@ extension Node {
     }
 
     /// The handlers of the ways in which callers of other protocols and other trust domains prove who they are.
-    static func callerHandlers(_ settings: NodeSettings, core: NodeCore, admission: CertificateAdmission)
+    static func callerHandlers(_ settings: NodeSettings, _ keys: KeyServices, core: NodeCore, admission: CertificateAdmission)
         -> [any NativeHandler]
     {
         let trustDomain = settings.topology.trustDomain
@@ -69,6 +69,7 @@ extension Node {
                 service: CredentialService(core: core, trustDomain: trustDomain), core: core, httpEndpoints: endpoints),
             LoginHandler(service: LoginService(core: core, trustDomain: trustDomain)),
             BindingHandler(service: BindingService(core: core, trustDomain: trustDomain)),
+            WithdrawalHandler(revocations: RevocationService(core: core, trustDomain: trustDomain), reach: keys.reach),
             PartnerHandler(service: PartnerService(core: core, trustDomain: trustDomain) { admission.inForce.bundle }),
         ]
     }

@@ -82,8 +82,8 @@ extension GrantService {
     private func entries(on key: Key, filter: (Grant) -> Bool, at runtime: PlacementRuntime) -> [GrantPage.Entry] {
         let now = core.wallClock()
         let policies = runtime.view.policies
-        let revocations = core.access.revocations
         return runtime.view.grants(on: key.name).filter(filter).map { grant in
+            let revocations = core.access.revocations(for: grant, in: runtime.view)
             let status = grant.status(on: key, at: now, policies: policies, revocations: revocations)
             return GrantPage.Entry(key: key.name, keyID: key.id, grant: grant, status: status)
         }

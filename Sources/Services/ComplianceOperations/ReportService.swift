@@ -195,7 +195,9 @@ package final class ReportService: Sendable {
         source.logIndex = image.position.index.rawValue
         source.holder = core.node
         source.requester = principal
-        source.grantStatus = { [now = source.now, policies = image.policies, revoked = core.access.revocations] in
+        source.revocations = image.revocations
+        let revoked = core.access.revocations + source.revocations
+        source.grantStatus = { [now = source.now, policies = image.policies] in
             $0.status(on: $1, at: now, policies: policies, revocations: revoked)
         }
         source.clusterName = clusterName
@@ -252,6 +254,7 @@ extension ReportSource {
     /// Leaves out the keys, secrets, logins, tenants, grants, limits and statements that the caller is not shown.
     fileprivate mutating func restrict(to visibility: Visibility, in view: KeyView) {
         isPartial = true
+        revocations = []
         var owners: Set<TenantName> = []
         var sharing: Set<String> = []
         var hiddenCopies = Set(subscriptions.compactMap(\.key))

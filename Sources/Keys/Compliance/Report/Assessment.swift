@@ -80,6 +80,7 @@ struct Assessment: Sendable {
     }
 
     func isReported(_ tenant: TenantName) -> Bool { onlyTenant == nil || tenant == onlyTenant }
+    func isReported(principal: String) -> Bool { onlyTenant.map { principal.contains("/tenant/\($0)/") } ?? true }
     func rotation(of key: Key) -> RotationPolicy {
         key.origin == nil ? RotationPolicy(of: key, tenant: tenants[key.tenant]) : RotationPolicy()
     }

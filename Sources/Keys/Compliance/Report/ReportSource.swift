@@ -36,6 +36,8 @@ package struct ReportSource: Sendable {
     /// Nil for a key without a recorded use.
     package var usage: @Sendable (KeyID) -> KeyUsage? = { _ in nil }
     package var limits: [RateLimit] = []
+    /// The names that only this placement refuses.
+    package var revocations: [Revocation] = []
     package var credentials: [ReportedCredential] = []
     /// By tenant and path.
     package var secrets: [ReportedSecret] = []

@@ -44,7 +44,7 @@ extension KeyStateMachine {
         case made
         /// The placement lacks the key, version or secret that the step is about.
         case pending
-        /// The step would take data away that its write has not meant.
+        /// The step would take data away that its write has not meant, or the placement has no room for it.
         case spared(warning: String)
     }
 
@@ -62,6 +62,9 @@ extension KeyStateMachine {
             let warning = try redoDeletion(
                 of: id, generation: generation, wentBackAt: wentBackAt, index: index, now: now, in: &table)
             return warning.map(StepResult.spared) ?? .made
+        }
+        if case .revokeName(let name, let date) = step.change {
+            return try redoRevocation(of: name, madeAt: date, now: now, in: &table).map(StepResult.spared) ?? .made
         }
         guard let key = step.change.key.flatMap({ table.key($0) }) else {
             // The step may be about a tenant, or about a copy that a subscription has yet to pull.

@@ -15,6 +15,8 @@ extension RepeatedChange {
         case .limitCaching(let id, _): return key(id, nil, "caching limited")
         case .limitTenantCaching(let tenant, _):
             return MergeFinding(.repeated, "tenant", "\(tenant)", detail: "caching limited")
+        case .revokeName(let name, _):
+            return MergeFinding(.repeated, "revoked-name", name, detail: "revoked, unless that was undone since")
         case .deleteResource(let id, _):
             return MergeFinding(.repeated, "resource", resource(id), detail: "deleted, unless it is newer")
         case .destroySecret(let id, _, let versions, _):

@@ -30,6 +30,7 @@ package enum ResourceMerge: Hashable, Sendable {
             resource.id = ResourceID(kind: kind.number, tenant: saved.id.tenant, name: name)
         }
         guard !resource.isObsoletePartOfSecret(in: find), !resource.isReceiptOfLiveSecret(in: find) else { return }
+        guard !resource.isLiftedRevocation(in: find) else { return }
         if let present = find(resource.id) {
             self = Self.comparison(of: resource, with: present)
         } else {
@@ -52,7 +53,7 @@ package enum ResourceMerge: Hashable, Sendable {
 extension ResourceKind {
     /// Whether a merge adds the missing resources. None of these kinds gives a right or takes the name of a key.
     package var isMerged: Bool {
-        has(.restoredWithTenant) && !has(.sharesKeyNames) && !isKeyPolicy || number == .secretReceipt
+        has(.restoredWithTenant) && !has(.sharesKeyNames) && !isKeyPolicy || [.secretReceipt, .revokedName].contains(number)
     }
 
     /// Whether a resource lets somebody in, so that its deletion or a change of it can take access away.
@@ -65,7 +66,7 @@ extension ResourceKind {
 
     /// Whether a resource only leads to another one, or continues it.
     fileprivate var isIndex: Bool {
-        name == "access-key" || [.kmipCaller, .partnerIndex, .leaseRenewal].contains(number)
+        name == "access-key" || [.kmipCaller, .partnerIndex, .leaseRenewal, .liftedName].contains(number)
     }
 }
 

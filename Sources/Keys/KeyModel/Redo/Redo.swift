@@ -31,6 +31,8 @@ package struct Redo: Hashable, Sendable {
     package var narrows: Bool
     package var isRoutine: Bool
     package var cancellation: Cancellation?
+    /// The name whose revocation in the placement the write has ended.
+    package var liftedName: String?
     /// The policies of the federation that the write has stored or deleted.
     package var policies: [String] = []
 
@@ -49,18 +51,22 @@ package struct Redo: Hashable, Sendable {
         narrows = narrows || other.narrows
         isRoutine = isRoutine && other.isRoutine
         cancellation = other.cancellation ?? cancellation
+        liftedName = other.liftedName ?? liftedName
         policies += other.policies.filter { !policies.contains($0) }
     }
 
-    /// Lost writes, the oldest first, without the schedules that later ones have cancelled.
+    /// Lost writes, the oldest first, without the schedules and revocations that later ones have undone.
     package static func netted(_ lost: [Redo]) -> [Redo] {
         var netted = lost
         var cancellations: [KeyID: [Cancellation]] = [:]
+        var lifted: Set<String> = []
         for place in lost.indices.reversed() {
             netted[place].steps.removeAll { step in
-                step.change.key.flatMap { cancellations[$0] }?.contains { $0.undoes(step) } == true
+                if case .revokeName(let name, _) = step.change { return lifted.contains(name) }
+                return step.change.key.flatMap { cancellations[$0] }?.contains { $0.undoes(step) } == true
             }
             if let found = lost[place].cancellation { cancellations[found.key, default: []].append(found) }
+            if let name = lost[place].liftedName { lifted.insert(name) }
         }
         return netted
     }
@@ -71,11 +77,13 @@ extension Redo {
     /// A text of this many bytes fits into a record, whatever its place is.
     package static let assuredRoom = 800
 
-    /// The items are `narrows`, `routine`, `policy NAME`, `cancel KEYID VERSION` and the steps, or `harmless` alone.
+    /// The items are `narrows`, `routine`, `policy NAME`, `cancel KEYID VERSION`, `lift NAME` and the steps, or
+    /// `harmless` alone.
     /// A step that differs from the one before it only in its version is `VERSION DATE`.
     package var text: String {
         var items = (narrows ? ["narrows"] : []) + (isRoutine ? ["routine"] : []) + policies.map { "policy \($0)" }
         if let cancellation { items.append("cancel \(cancellation.key) \(cancellation.version?.rawValue ?? 0)") }
+        if let liftedName { items.append("lift \(liftedName)") }
         for (place, step) in steps.enumerated() {
             if place > 0, let number = step.change.version, let date = step.versionCreatedAt,
                 steps[place - 1].naming(number, madeAt: date) == step
@@ -105,6 +113,8 @@ extension Redo {
             isRoutine = true
         } else if words.count == 2, words[0] == "policy", NameRules.isPrintable(words[1], 1...Self.assuredRoom) {
             policies.append(words[1])
+        } else if words.count == 2, words[0] == "lift", Revocation.isName(words[1]) {
+            liftedName = words[1]
         } else if words.count == 3, words[0] == "cancel", let key = KeyID(hexadecimal: words[1]),
             let number = UInt32(words[2])
         {
@@ -123,6 +133,8 @@ extension Redo {
     package func fitted(into room: Int = assuredRoom) -> Redo {
         guard !isHarmless else { return self }
         var fitted = self
+        // Leaving it out only lets a redo revoke more.
+        fitted.liftedName = nil
         // No step has a shorter text than this allows for.
         fitted.steps = steps.prefix(room / 4).filter { RedoStep(text: $0.text) == $0 }
         fitted.narrows = narrows || fitted.steps.count < steps.count

@@ -28,6 +28,7 @@ extension RedoStep {
             }
             return numbers.map { set in present.versions.allSatisfy { $0.isDestroyed || !set.contains($0.number) } }
                 ?? false
+        case .revokeName(let name, _): return rows.resource(Revocation.id(of: name)) != nil
         case .limitCaching(_, let policy): return key.map { $0.caching.policy == policy } ?? false
         case .limitTenantCaching(let name, let policy): return rows.tenant(name)?.caching.policy ?? .off == policy
         }

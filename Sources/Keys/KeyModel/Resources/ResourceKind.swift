@@ -48,6 +48,8 @@ package struct ResourceKind: Hashable, Sendable {
         ResourceKind(44, "lease", level: 5, [.backedUp, .inMemory, .blocksRemoval]),
         ResourceKind(45, "ended-lease", level: 5, [.backedUp, .inMemory, .blocksRemoval]),
         ResourceKind(46, "lease-renewal", level: 5, [.backedUp, .inMemory]),
+        ResourceKind(60, "revoked-name", level: 6, [.backedUp, .inMemory]),
+        ResourceKind(61, "lifted-name", level: 6, [.backedUp, .inMemory]),
     ]
 
     /// How replication treats the resources of a kind.

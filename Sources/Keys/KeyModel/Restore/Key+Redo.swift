@@ -1,13 +1,13 @@
 import Sovereignty
 
 extension RepeatedChange {
-    /// The key that the change is about; nil where it is about a resource or a tenant.
+    /// The key that the change is about; nil where it is about a resource, a tenant or a caller.
     package var key: KeyID? {
         switch self {
         case .disableKey(let id), .changeVersion(let id, _, _, _), .revokeGrant(let id, _), .recordExport(let id, _, _):
             id
         case .limitCaching(let id, _): id
-        case .deleteResource, .destroySecret, .limitTenantCaching: nil
+        case .deleteResource, .destroySecret, .limitTenantCaching, .revokeName: nil
         }
     }
 
@@ -28,10 +28,17 @@ extension RepeatedChange {
     /// The version that the change is about. Nil where it is about the key, or about all of its versions.
     package var version: KeyVersionNumber? {
         switch self {
-        case .disableKey, .revokeGrant, .deleteResource, .destroySecret, .limitCaching, .limitTenantCaching: nil
+        case .disableKey, .revokeGrant, .deleteResource, .destroySecret, .limitCaching, .limitTenantCaching,
+            .revokeName:
+            nil
         case .changeVersion(_, let number, _, _): number
         case .recordExport(_, let number, _): number
         }
+    }
+
+    /// The feature level from which all replicas can read the change.
+    package var featureLevel: UInt32 {
+        if case .revokeName = self { FeatureLevel.revokedNames } else { FeatureLevel.safeRestores }
     }
 
     /// Whether the change has to be made again after others, although it was made before them too.
@@ -60,7 +67,7 @@ extension Key {
                 versions[place].redo(change, madeAt: min(max(time, 0), Milliseconds.latest), now: now)
             }
         case .limitCaching(_, let lost): redoCaching(lost, tenant: tenant)
-        case .revokeGrant, .deleteResource, .destroySecret, .limitTenantCaching: break
+        case .revokeGrant, .deleteResource, .destroySecret, .limitTenantCaching, .revokeName: break
         case .recordExport(_, let number, let export): redo(export, of: number)
         }
     }

@@ -15,6 +15,7 @@ extension RepeatedChange {
     /// The deletion of a resource is `delete KIND PATH GENERATION`, with the number of the kind. The destruction of a
     /// secret is `destroy-secret PATH ID VERSIONS FROM UNTIL`, with `all` for a removal.
     /// A cache policy is `cache KEYID AGE MESSAGES`, `cache KEYID inherit` or `cache-tenant TENANT AGE MESSAGES`.
+    /// The revocation of a name is `revoke-name NAME TIME`.
     package var text: String {
         switch self {
         case .disableKey(let key): "disable \(key)"
@@ -29,6 +30,7 @@ extension RepeatedChange {
             "destroy-secret \(id.path) \(secret) \(versions?.text ?? "all") \(period.lowerBound) \(period.upperBound)"
         case .limitCaching(let key, let policy): "cache \(key) \(policy?.words ?? "inherit")"
         case .limitTenantCaching(let tenant, let policy): "cache-tenant \(tenant) \(policy.words)"
+        case .revokeName(let name, let time): "revoke-name \(name) \(time)"
         }
     }
 
@@ -55,6 +57,11 @@ extension RepeatedChange {
             guard let tenant = try? TenantName(words[1]), let policy = CachePolicy(age: words[2], messages: words[3])
             else { return nil }
             self = .limitTenantCaching(tenant, policy)
+            return
+        }
+        if words.count == 3, words[0] == "revoke-name" {
+            guard Revocation.isName(words[1]), let time = Int64(words[2]), Milliseconds.isDate(time) else { return nil }
+            self = .revokeName(words[1], at: time)
             return
         }
         guard words.count >= 2, let key = KeyID(hexadecimal: words[1]) else { return nil }

@@ -58,4 +58,7 @@ package enum RepeatedChange: Hashable, Sendable {
     case limitCaching(KeyID, CachePolicy?)
     /// The same for a tenant's default.
     case limitTenantCaching(TenantName, CachePolicy)
+    /// Makes the placement refuse a SPIFFE ID, unless an operator has ended its revocation after that date. From
+    /// feature level `revokedNames` on.
+    case revokeName(String, at: Int64)
 }

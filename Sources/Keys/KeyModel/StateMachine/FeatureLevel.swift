@@ -55,6 +55,8 @@ package enum FeatureLevel {
     package static let mountSelectors = markedHistories
     /// Rotations that leave the schedule as it is, and grants whose context does not bind `describeKey`.
     package static let awsSchedulesAndGrants = markedHistories
+    /// Revocations of names that only one placement stores.
+    package static let revokedNames = markedHistories
     /// The newest behaviour which this program knows.
     package static let highest = markedHistories
 

@@ -72,7 +72,10 @@ extension KeyStateMachine {
             }
             try checkRestorable(origin.backup, in: &table)
         case .load(_, let attempt), .finish(_, let attempt): try record.require(.loading, of: attempt)
-        case .redo(_, let attempt), .finishRedo(let attempt): try record.require(.redoing, of: attempt)
+        case .redo(let changes, let attempt):
+            try record.require(.redoing, of: attempt)
+            for change in changes { try FeatureLevel.validate(change.featureLevel, inForce: table.featureLevel()) }
+        case .finishRedo(let attempt): try record.require(.redoing, of: attempt)
         case .open(attempt: let seen): try record.require(.held, of: seen)
         case .abandon(let attempt, let replacement):
             guard replacement.map({ isRestorableName($0.backup, in: &table) }) ?? true else {
@@ -211,6 +214,10 @@ extension KeyStateMachine {
         }
         if case .limitTenantCaching(let name, let lost) = change {
             return redoCaching(lost, ofTenant: name, in: &table)
+        }
+        if case .revokeName(let name, let date) = change {
+            try redoRevocation(of: name, madeAt: date, now: now, in: &table)
+            return
         }
         if case .disableKey(let id) = change { redoDisabling(ofCopy: id, now: now, in: &table) }
         guard let before = change.key.flatMap({ table.key($0) }) else { return }

@@ -60,6 +60,7 @@ extension KeyStateMachine {
             let isObsolete =
                 resource.isObsoletePartOfSecret { table.resource($0) }
                 || resource.isReceiptOfLiveSecret { table.resource($0) }
+                || resource.isLiftedRevocation { table.resource($0) }
             if isObsolete { obsolete.append(resource.id) }
         }
         let kept = changes.filter { !obsolete.contains($0.id) && !isAttachedToDestroyedKey($0.id, in: &table) }

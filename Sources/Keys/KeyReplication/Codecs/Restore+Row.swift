@@ -88,6 +88,13 @@ extension RepeatedChange {
             self = .deleteResource(try ResourceID(proto.resource), generation: proto.generation)
             return
         }
+        if proto.kind == 20 {
+            guard Revocation.isName(proto.subject), Milliseconds.isDate(proto.at) else {
+                throw CodecError("a repeated revocation is malformed")
+            }
+            self = .revokeName(proto.subject, at: proto.at)
+            return
+        }
         let lost = CachePolicy(proto.cache)
         guard lost.isWellFormed else { throw CodecError("a cache policy is out of range") }
         if proto.kind == 8 {
@@ -152,6 +159,10 @@ extension RepeatedChange {
             row.kind = 8
             row.tenant = tenant.rawValue
             row.cache = policy.proto
+        case .revokeName(let name, let time):
+            row.kind = 20
+            row.subject = name
+            row.at = time
         }
         return row
     }

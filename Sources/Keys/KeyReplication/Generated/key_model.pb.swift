@@ -3066,6 +3066,12 @@ package nonisolated struct ProtoRepeatedChangeRow: @unchecked Sendable {
     set {_uniqueStorage()._tenant = newValue}
   }
 
+  /// Kind 20 revokes this SPIFFE ID in the placement. From feature level 6 on.
+  package var subject: String {
+    get {_storage._subject}
+    set {_uniqueStorage()._subject = newValue}
+  }
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -9135,7 +9141,7 @@ nonisolated extension ProtoMergeStepRow: SwiftProtobuf.Message, SwiftProtobuf._M
 
 nonisolated extension ProtoRepeatedChangeRow: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".RepeatedChangeRow"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}kind\0\u{1}key\0\u{1}version\0\u{1}change\0\u{1}at\0\u{1}grant\0\u{1}export\0\u{1}resource\0\u{1}generation\0\u{3}secret_versions\0\u{3}written_from\0\u{3}written_until\0\u{1}cache\0\u{1}tenant\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}kind\0\u{1}key\0\u{1}version\0\u{1}change\0\u{1}at\0\u{1}grant\0\u{1}export\0\u{1}resource\0\u{1}generation\0\u{3}secret_versions\0\u{3}written_from\0\u{3}written_until\0\u{1}cache\0\u{1}tenant\0\u{2}\u{6}subject\0")
 
   fileprivate class _StorageClass {
     var _kind: UInt32 = 0
@@ -9152,6 +9158,7 @@ nonisolated extension ProtoRepeatedChangeRow: SwiftProtobuf.Message, SwiftProtob
     var _writtenUntil: Int64 = 0
     var _cache: ProtoCachePolicyRow? = nil
     var _tenant: String = String()
+    var _subject: String = String()
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -9176,6 +9183,7 @@ nonisolated extension ProtoRepeatedChangeRow: SwiftProtobuf.Message, SwiftProtob
       _writtenUntil = source._writtenUntil
       _cache = source._cache
       _tenant = source._tenant
+      _subject = source._subject
     }
   }
 
@@ -9208,6 +9216,7 @@ nonisolated extension ProtoRepeatedChangeRow: SwiftProtobuf.Message, SwiftProtob
         case 12: try { try decoder.decodeSingularInt64Field(value: &_storage._writtenUntil) }()
         case 13: try { try decoder.decodeSingularMessageField(value: &_storage._cache) }()
         case 14: try { try decoder.decodeSingularStringField(value: &_storage._tenant) }()
+        case 20: try { try decoder.decodeSingularStringField(value: &_storage._subject) }()
         default: break
         }
       }
@@ -9262,6 +9271,9 @@ nonisolated extension ProtoRepeatedChangeRow: SwiftProtobuf.Message, SwiftProtob
       if !_storage._tenant.isEmpty {
         try visitor.visitSingularStringField(value: _storage._tenant, fieldNumber: 14)
       }
+      if !_storage._subject.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._subject, fieldNumber: 20)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -9285,6 +9297,7 @@ nonisolated extension ProtoRepeatedChangeRow: SwiftProtobuf.Message, SwiftProtob
         if _storage._writtenUntil != rhs_storage._writtenUntil {return false}
         if _storage._cache != rhs_storage._cache {return false}
         if _storage._tenant != rhs_storage._tenant {return false}
+        if _storage._subject != rhs_storage._subject {return false}
         return true
       }
       if !storagesAreEqual {return false}

@@ -18,6 +18,9 @@ struct KeySummaries: Sendable {
     private(set) var copies: Set<Int> = []
     private(set) var leases = DeadlineIndex()
     private(set) var objects = ObjectIndex()
+    /// The longest cache age on record in a key of each tenant. Neither this nor the next ever loses a tenant.
+    private(set) var longestCacheAges: [TenantName: Int64] = [:]
+    private(set) var tenantsWithReleasableKeys: Set<TenantName> = []
     private var versionCounts: [TenantKeyName: Int] = [:]
 
     func versionCount(under number: TenantKeyNumber, of tenant: TenantName) -> Int {
@@ -27,6 +30,10 @@ struct KeySummaries: Sendable {
     /// Takes in that `key` stands in the slot where `old` stood.
     mutating func replace(_ old: Key?, with key: Key, at slot: Int) {
         if key.rotation != nil { hasRotationPolicies = true }
+        if key.caching.longestAge > 0 {
+            longestCacheAges[key.tenant] = max(key.caching.longestAge, longestCacheAges[key.tenant] ?? 0)
+        }
+        if key.isReleasable { tenantsWithReleasableKeys.insert(key.tenant) }
         if key.object != nil { objects.replace(old, with: key) }
         if !key.publications.isEmpty || key.origin != nil {
             if key.origin == nil { published.insert(slot) } else { copies.insert(slot) }

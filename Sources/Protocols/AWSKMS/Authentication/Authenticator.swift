@@ -70,7 +70,7 @@ final class Authenticator: Sendable {
     func user(signing head: SignedHead, bodyHash: String, at runtime: PlacementRuntime) throws(AWSError) -> AWSUser? {
         guard let user = try claimedUser(of: head.authorization, at: runtime) else { return nil }
         try head.verify(bodyHash: bodyHash, with: user.signingKey)
-        guard credentials.mayHaveCredentials(user.principal) else { throw Self.unknownCredential }
+        guard credentials.mayHaveCredentials(user.principal, at: runtime) else { throw Self.unknownCredential }
         return user
     }
 

@@ -78,7 +78,7 @@ final class KMIPAdmission: Sendable {
         }
         let problem =
             Self.problem(with: pass.term) ?? bindings.status(of: pass.binding, at: runtime).problem
-            ?? pass.names.first(where: core.access.revocations.lists).map { "\($0) is revoked" }
+            ?? pass.names.first { core.access.isRevoked($0, at: runtime) }.map { "\($0) is revoked" }
             ?? pass.vouched.flatMap(certificates.problem(with:))
         if let problem { throw .unauthenticated(problem) }
     }

@@ -73,6 +73,8 @@ private enum RecordedMethod {
         "BindKmipCaller": .putPolicy, "UnbindKmipCaller": .putPolicy, "ListKmipBindings": .getPolicy,
         "AddPartner": .putPolicy, "RemovePartner": .putPolicy, "ListPartners": .getPolicy,
         "DescribeAsPartner": .getPolicy,
+        "RevokeName": .putPolicy, "UnrevokeName": .putPolicy, "ListRevokedNames": .getPolicy,
+        "DescribeReach": .getPolicy,
         "PublishKey": .publishKey, "RevokePublication": .revokePublication, "ListPublications": .listKeys,
         "AttestPartnerWipe": .manageEpochs, "SubscribeKey": .subscribeKey, "ListSubscriptions": .listKeys,
         "RemoveSubscription": .destroyKey, "Pull": .pullKeys,

@@ -38,7 +38,7 @@ extension BindingService {
 
     func problem(of binding: KMIPBinding, named name: String, at runtime: PlacementRuntime) -> String? {
         let principal = binding.principal(named: name, in: runtime.name, trustDomain: trustDomain)
-        if let revoked = [binding.subject, principal].first(where: core.access.revocations.lists) {
+        if let revoked = [binding.subject, principal].first(where: { core.access.isRevoked($0, at: runtime) }) {
             return "\(revoked) is revoked"
         }
         // An operator needs the word of an authority, and a pin is only that of somebody with `putPolicy`.

@@ -26,8 +26,8 @@ extension CredentialService {
     }
 
     /// A revoked name is refused at every port, and an operator needs a certificate.
-    package func mayHaveCredentials(_ principal: String) -> Bool {
-        !core.access.revocations.lists(principal) && !core.access.isOperator(principal)
+    package func mayHaveCredentials(_ principal: String, at runtime: PlacementRuntime) -> Bool {
+        !core.access.isRevoked(principal, at: runtime) && !core.access.isOperator(principal)
     }
 
     /// The secret in hexadecimal digits: 40 with which the user signs, or the 64 of a token.

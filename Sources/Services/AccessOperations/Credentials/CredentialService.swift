@@ -25,7 +25,7 @@ package struct CredentialService: Sendable {
     ) async throws(KMSError) -> (credential: Credential, secret: String) {
         try await core.serve(.manageCredentials, in: context) { call in
             let (runtime, user) = try await admit(toUser: name, in: scope, call: &call)
-            try checkNew(user, expiresAt: expiresAt)
+            try checkNew(user, expiresAt: expiresAt, at: runtime)
             let table = ResourceTable(of: runtime, at: core)
             let request = "create credential\0\(kind.rawValue)\0\(user.tenant)\0\(name)\0\(expiresAt ?? 0)"
             let written = try await table.write(request: request, idempotencyKey: idempotencyKey, call: &call) {
@@ -124,9 +124,9 @@ package struct CredentialService: Sendable {
     }
 
     /// Throws if the principal may have no credentials.
-    package func checkMayHaveCredentials(_ user: TenantPrincipal) throws(KMSError) {
+    package func checkMayHaveCredentials(_ user: TenantPrincipal, at runtime: PlacementRuntime) throws(KMSError) {
         let principal = user.uri(in: trustDomain)
-        guard mayHaveCredentials(principal) else {
+        guard mayHaveCredentials(principal, at: runtime) else {
             throw KMSError(.invalidRequest, "\(principal) is revoked or is an operator: choose another name")
         }
     }
@@ -150,11 +150,11 @@ package struct CredentialService: Sendable {
         return (runtime, try TenantPrincipal(.user, named: name, of: tenant))
     }
 
-    private func checkNew(_ user: TenantPrincipal, expiresAt: Int64?) throws(KMSError) {
+    private func checkNew(_ user: TenantPrincipal, expiresAt: Int64?, at runtime: PlacementRuntime) throws(KMSError) {
         if let expiresAt, expiresAt <= core.wallClock() || expiresAt >= Milliseconds.latest {
             throw KMSError(.invalidRequest, "the end of a credential must be in the future, and before the year 10000")
         }
-        try checkMayHaveCredentials(user)
+        try checkMayHaveCredentials(user, at: runtime)
     }
 
     private func credentials(of user: TenantPrincipal, in table: ResourceTable) throws(KMSError) -> [Credential] {

@@ -145,7 +145,7 @@ extension PolicyService {
     private func decideCall(
         _ request: AccessRequest, at runtime: PlacementRuntime?, by policies: CompiledPolicies, notes: inout [String]
     ) -> AccessDecision {
-        if core.access.revocations.lists(request.principal) {
+        if core.access.isRevoked(request.principal, at: runtime) {
             return AccessDecision(verdict: .forbidden, statements: ["revoked"])
         }
         if let runtime {

@@ -12,7 +12,7 @@ extension LoginService {
             throw LoginRefusal.malformed("client certificate must be supplied, on a connection to the node itself")
         }
         let names = [certificate.identity, certificate.fingerprint]
-        guard !names.contains(where: core.access.revocations.lists) else {
+        guard !names.contains(where: { core.access.isRevoked($0, at: runtime) }) else {
             throw LoginRefusal("the client certificate is revoked")
         }
         // The authority of a jurisdiction can give any name, so its names count only in placements that allow it.

@@ -20,7 +20,7 @@ extension LoginService {
             var context = context
             context.principal = principal.uri(in: credentials.trustDomain)
             context.authentication = .login(method: method.name, placement: runtime.name)
-            guard credentials.mayHaveCredentials(context.principal) else {
+            guard credentials.mayHaveCredentials(context.principal, at: runtime) else {
                 throw LoginRefusal("the principal of the role is revoked or is an operator")
             }
             do throws(KMSError) {

@@ -61,7 +61,7 @@ package struct TokenService: Sendable {
     private func userToken(_ id: AccessKeyID, at runtime: PlacementRuntime) throws(KMSError) -> Token? {
         guard let credential = try credentials.credential(id, of: .token, at: runtime) else { return nil }
         let token = Token(credential, in: runtime.name, trustDomain: credentials.trustDomain)
-        return credentials.mayHaveCredentials(token.principal) ? token : nil
+        return credentials.mayHaveCredentials(token.principal, at: runtime) ? token : nil
     }
 
     private func validToken(_ stored: StoredResource<TokenRow>, at runtime: PlacementRuntime) throws(KMSError) -> Token?
@@ -70,8 +70,8 @@ package struct TokenService: Sendable {
         let token = Token(
             row, digest: stored.id.name, expiresAt: stored.resource.expiresAt, in: runtime.name,
             trustDomain: credentials.trustDomain)
-        let revocations = core.access.revocations
-        guard credentials.mayHaveCredentials(token.principal), !row.certificate.contains(where: revocations.lists),
+        guard credentials.mayHaveCredentials(token.principal, at: runtime),
+            !row.certificate.contains(where: { core.access.isRevoked($0, at: runtime) }),
             try exists(row.origin, at: runtime), try ancestors(of: row, at: runtime, now: core.wallClock()) != nil
         else { return nil }
         return token

@@ -55,6 +55,9 @@ extension RestoreService {
                     attempt, for: nil, at: runtime, idempotencyKey: idempotencyKey, call: &call)
             case .redo(let texts, let holds):
                 let changes = try Self.changes(texts, limit: RepeatedChange.longestList)
+                for change in changes {
+                    try FeatureLevel.require(change.featureLevel, inForce: runtime.view.featureLevel)
+                }
                 try await closeForRedo(runtime, attempt: attempt, holds: holds, call: &call)
                 call.record.effect = .restore(.repeated(changes))
                 step = .redo(changes, attempt: attempt)

@@ -13,8 +13,18 @@ package struct AccessRules: Sendable {
         self.wallClock = wallClock
     }
 
-    /// The revoked keys and names, as this node has them.
+    /// The keys and names that the whole federation refuses, as this node has them.
     package var revocations: [Revocation] { directory.state.cluster?.revocations ?? [] }
+
+    /// Whether the federation or this placement has revoked a key or a name. Nil asks only the federation.
+    package func isRevoked(_ subject: String, at runtime: PlacementRuntime?) -> Bool {
+        revocations.lists(subject) || runtime?.view.revocation(of: subject) != nil
+    }
+
+    /// The revocations that bear on a grant of this placement.
+    package func revocations(for grant: Grant, in view: KeyView) -> [Revocation] {
+        revocations + [grant.issuer, grant.principal].compactMap(view.revocation(of:))
+    }
 
     /// The one decision behind every call and every explanation. What nothing allows is denied.
     package func decide(_ request: AccessRequest, by policies: CompiledPolicies) -> AccessDecision {
@@ -70,12 +80,11 @@ package struct AccessRules: Sendable {
     package func grants(
         for request: AccessRequest, by policies: CompiledPolicies
     ) -> [(rule: String, mismatch: String?)] {
-        guard let name = request.target.keyName, let grants = placements[name.placement]?.view.grants(on: name) else {
-            return []
-        }
+        guard let name = request.target.keyName, let view = placements[name.placement]?.view else { return [] }
         let now = wallClock()
-        return grants.filter { $0.principal == request.principal }.map {
-            ($0.rule, $0.mismatch(with: request, at: now, policies: policies, revocations: revocations))
+        return view.grants(on: name).filter { $0.principal == request.principal }.map { grant in
+            let revoked = revocations(for: grant, in: view)
+            return (grant.rule, grant.mismatch(with: request, at: now, policies: policies, revocations: revoked))
         }
     }
 

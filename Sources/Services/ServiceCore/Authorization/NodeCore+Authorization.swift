@@ -34,6 +34,8 @@ extension NodeCore {
     ) throws(KMSError) {
         try requirePartner(in: target.placement, call: &call)
         try requireJurisdiction(in: target.placement, call: &call)
+        // The replica may have caught up with a revocation since the call has entered the placement.
+        try requireNotRevoked(call: &call)
         let request = call.context.request(action ?? call.action, on: target, context: context)
         try apply(access.decide(request, by: policies), to: request, call: &call)
     }
@@ -81,6 +83,7 @@ extension NodeCore {
             return try authorize(AccessTarget(placement: runtime.name), call: &call)
         }
         try requireJurisdiction(in: runtime.name, call: &call)
+        try requireNotRevoked(call: &call)
         if let stage = runtime.view.rules.stage, !stage.serves(call.action) { try refuse(in: stage, call: &call) }
         call.allow(by: role)
     }

@@ -29,7 +29,7 @@ package enum KeyAddress: Sendable {
 
 /// The checks of every call, in their order:
 ///
-/// 1. `findPlacement`: this node holds the placement.
+/// 1. `findPlacement`: this node holds the placement, which has not revoked the caller.
 /// 2. `catchUp`: its replica is as recent as the call requires.
 /// 3. `lookUp`: the key and its tags are read.
 /// 4. `authorize`: the caller has the right. Only then does a caller learn that a key does not exist.
@@ -106,6 +106,7 @@ extension NodeCore {
             call.record.keyID = id.bytes
             call.record.keyVersion = version
         }
+        try requireNotRevoked(call: &call)
         return runtime
     }
 
@@ -117,6 +118,7 @@ extension NodeCore {
         call.record.placement = name.rawValue
         try requirePartner(in: name, call: &call)
         call.placement = runtime
+        try requireNotRevoked(call: &call)
         return runtime
     }
 

@@ -80,6 +80,7 @@ extension NodeCore {
             }
         if let error {
             call.record.refuse(error)
+            hideTenant(ofRefused: &call)
             CallTrail.current?.noteRecord(of: error)
             failures.report(error, during: call.record.action, in: call.context)
         }
