@@ -58,7 +58,9 @@ extension Node {
     }
 
     /// The handlers of the ways in which callers of other protocols and other trust domains prove who they are.
-    static func callerHandlers(_ settings: NodeSettings, _ keys: KeyServices, core: NodeCore, admission: CertificateAdmission)
+    static func callerHandlers(
+        _ settings: NodeSettings, _ keys: KeyServices, core: NodeCore, admission: CertificateAdmission
+    )
         -> [any NativeHandler]
     {
         let trustDomain = settings.topology.trustDomain

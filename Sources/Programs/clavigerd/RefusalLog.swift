@@ -1,3 +1,4 @@
+import KeyModel
 import Logging
 import Synchronization
 import Telemetry
@@ -15,7 +16,10 @@ final class RefusalLog: Sendable {
         let host = failure.address.lastIndex(of: ":").map { String(failure.address[..<$0]) } ?? failure.address
         let event = ConnectionFailure(address: host, cause: failure.cause)
         guard told.withLock({ $0.admits(event) }) else { return }
+        // A handshake names no placement, so this node may be outside that of the caller's tenant.
+        let words = "\(failure.cause)".split(separator: " ", omittingEmptySubsequences: false)
+        let reason = words.map { PrincipalPattern.withoutTenant(String($0)) }.joined(separator: " ")
         logger.notice(
-            "caller refused", metadata: [LogKey.address: "\(failure.address)", LogKey.errorReason: "\(failure.cause)"])
+            "caller refused", metadata: [LogKey.address: "\(failure.address)", LogKey.errorReason: "\(reason)"])
     }
 }

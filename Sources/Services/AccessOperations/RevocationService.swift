@@ -86,11 +86,13 @@ package struct RevocationService: Sendable {
 
     private func checkRevocable(_ name: String, in context: RequestContext) throws(KMSError) {
         guard name != context.principal else {
-            throw KMSError(reason: .wouldLockOut, "this would lock you out; revoke it with another operator certificate")
+            throw KMSError(
+                reason: .wouldLockOut, "this would lock you out; revoke it with another operator certificate")
         }
         // Nodes replicate a placement without calling it, so whoever revoked one here would feel safe in error.
         if let identity = try? SPIFFEID(name), identity.trustDomain == trustDomain, identity.nodeName != nil {
-            throw KMSError(.invalidRequest, "a placement cannot refuse a node of its federation: revoke it for all nodes")
+            throw KMSError(
+                .invalidRequest, "a placement cannot refuse a node of its federation: revoke it for all nodes")
         }
         // A revocation waits for no approval, so it must not let others take the placement from its operators.
         guard !core.access.isOperator(name) || core.access.isOperator(in: context) else {

@@ -10,12 +10,15 @@ extension Reach {
         }
         guard let lastStop = stopped.map(\.since).max() else { return [] }
         let versions = stopped.map(\.version)
-        let cacheEnd = stopped.compactMap { cacheEnd(of: $0.version, stoppedAt: $0.since) }.max()
-        let inside = (lastStop + staleness > now ? holders : []) + caches(until: cacheEnd)
-        let partners = key.publications.filter { number != nil || $0.state == .active }.flatMap { copy(under: $0, of: versions) }
+        let cacheEnd = stopped.compactMap { endOfCaches(of: $0.version, stoppedAt: $0.since) }.max()
+        let behind: [Remainder] = lastStop + staleness > now ? holders : []
+        let partners = key.publications.filter { number != nil || $0.state == .active }.flatMap {
+            copy(under: $0, of: versions)
+        }
         // A deactivated version still opens, so API servers and other copies do nothing that it forbids.
         let closed = versions.filter { key.obstacle(to: .process, version: $0.number, at: now) != nil }
-        return inside + partners + clusterCaches(for: closed) + outsideCopies(of: versions, in: key)
+        let cached = caches(until: cacheEnd) + clusterCaches(for: closed)
+        return behind + partners + cached + outsideCopies(of: versions, in: key)
     }
 
     /// Since when the version is out of use; nil if it is not. The row has no date for a disabled key or a floor, so
@@ -35,7 +38,7 @@ extension Reach {
     }
 
     /// As in a receipt, the time counts from the last partner that has stopped too.
-    private func cacheEnd(of version: KeyVersion, stoppedAt date: Int64) -> Int64? {
+    private func endOfCaches(of version: KeyVersion, stoppedAt date: Int64) -> Int64? {
         let present = CacheExposure(longestAge: longestCacheAge, staleness: staleness)
         let exposure = version.state == .destroyed ? version.destruction?.caches : present
         return exposure?.end(after: version.deliveries.compactMap(\.unusableSince).reduce(date, max))
@@ -65,7 +68,8 @@ extension Reach {
             found.append(Remainder(.exported, withoutEnd: text))
         }
         if let origin = key.origin {
-            let text = "this is a copy, and \(origin.source) at partner \(origin.partner) goes on until its owner stops it"
+            let text =
+                "this is a copy, and \(origin.source) at partner \(origin.partner) goes on until its owner stops it"
             found.append(Remainder(.owner, origin.partner, withoutEnd: text))
         } else if versions.contains(where: key.wasImported) {
             let text = "the key was imported, and the original works without an end"

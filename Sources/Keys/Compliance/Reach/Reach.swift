@@ -19,7 +19,9 @@ package enum Withdrawal: Sendable {
     case caching
     /// A setting that only the holders enforce is stricter.
     case setting
-    /// The directory has changed. `mayHitNode` says that a node's own certificate may be among what it has revoked.
+    /// Leases of database accounts have ended.
+    case leases
+    /// The directory has changed. `mayHitNode` says that the change may have revoked or removed a node.
     case federation(mayHitNode: Bool)
 }
 
@@ -68,6 +70,7 @@ package struct Reach: Sendable {
         case .secret: holders + [Self.knownValues(of: "the secret")]
         case .caching: holders + cachesFromNow + publishedKeys.flatMap(copiesOfCachedKey)
         case .setting: holders
+        case .leases: accounts(endWithCaller: true)
         case .federation(let mayHitNode): nodes + (mayHitNode ? [Self.clients] : [])
         }
     }
@@ -95,7 +98,8 @@ package struct Reach: Sendable {
 
     private static let clients = Remainder(
         .clients,
-        withoutEnd: "clients read no revocations: if this is a node's certificate, they accept it until it expires or "
+        withoutEnd:
+            "clients do not learn that a node is shut out: they accept a node's certificate until it expires or "
             + "its authority is replaced")
 
     // MARK: What callers keep

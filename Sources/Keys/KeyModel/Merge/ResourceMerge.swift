@@ -53,7 +53,8 @@ package enum ResourceMerge: Hashable, Sendable {
 extension ResourceKind {
     /// Whether a merge adds the missing resources. None of these kinds gives a right or takes the name of a key.
     package var isMerged: Bool {
-        has(.restoredWithTenant) && !has(.sharesKeyNames) && !isKeyPolicy || [.secretReceipt, .revokedName].contains(number)
+        has(.restoredWithTenant) && !has(.sharesKeyNames) && !isKeyPolicy
+            || [.secretReceipt, .revokedName].contains(number)
     }
 
     /// Whether a resource lets somebody in, so that its deletion or a change of it can take access away.

@@ -276,7 +276,9 @@ package final class KeyView: Sendable {
     package func tenant(_ name: TenantName) -> Tenant? { state.withLock { $0.tenants[name] } }
     /// The longest age that callers were ever allowed for a data key of this tenant, in milliseconds.
     package func longestCacheAge(of tenant: TenantName) -> Int64 {
-        state.withLock { max($0.tenants[tenant]?.caching.longestAge ?? 0, $0.keys.summaries.longestCacheAges[tenant] ?? 0) }
+        state.withLock {
+            max($0.tenants[tenant]?.caching.longestAge ?? 0, $0.keys.summaries.longestCacheAges[tenant] ?? 0)
+        }
     }
     /// Whether KMIP clients can fetch a key of this tenant in the clear, or once could.
     package func hasReleasableKeys(_ tenant: TenantName) -> Bool {

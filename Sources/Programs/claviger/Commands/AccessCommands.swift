@@ -101,7 +101,9 @@ struct GrantCommand: ParsableCommand {
         func run() async throws {
             let key = try await target.federation.use { client in
                 _ = try await client.revokeGrant(id.lowercased(), key: target.key)
-                return await client.ownName(of: target.key)
+                let key = await client.ownName(of: target.key)
+                await client.remainders(after: .keyRights, of: key).warn()
+                return key
             }
             try target.federation.output.item(["key": key, "revoked": id], text: "\(key): grant \(id) revoked")
         }
@@ -179,6 +181,7 @@ struct LimitCommand: ParsableCommand {
             _ = try await client.setLimit(
                 placement: target.placement.name.text, scope: row.scope, subject: row.name ?? "", rate: rate,
                 burst: row.burst)
+            await client.remainders(after: .setting, of: target.placement.name.text).warn()
             guard let key = await target.aliasedKey(by: client) else { return row }
             // The node stores the limit under the alias's name if the caller may not limit the key.
             let subjects = key.limits.filter { $0.rate == rate && $0.burst == row.burst }.map(\.subject)

@@ -2,6 +2,7 @@ import Administration
 import ArgumentParser
 import Bytes
 import ClientAPI
+import Compliance
 import FoundationEssentials
 import NIOCore
 import ProgramSupport
@@ -65,17 +66,20 @@ struct AliasCommand: ParsableCommand {
                 text += ", and no longer to \(answer.earlierKey)"
             }
             try federation.output.item(row, text: text)
-            if let name = row.earlierKey { await Self.warnOfCaches(under: name, by: client) }
+            if let name = row.earlierKey { await Self.warnOfRemainders(under: name, by: client) }
             guard let target = await client.keyIfVisible(after.key) else { return }
             var earlier: Claviger_V1_Key?
             if let name = row.earlierKey { earlier = await client.keyIfVisible(name) }
             for warning in Self.warnings(about: target, after: earlier) { Console.complain("warning: \(warning)") }
         }
 
-        /// The alias is changed already, so a caller who may not see the earlier key only misses this warning.
-        private static func warnOfCaches(under name: String, by client: FailoverClient) async {
-            let details = try? await client.keyDetails(name, confirmed: true, timeout: .seconds(2))
-            guard let details, details.hasCaching, let date = Timestamp.text(details.caching.serveUntil &+ 999) else {
+        /// The earlier key stays in use, so only those count who may still take the alias for it.
+        private static func warnOfRemainders(under name: String, by client: FailoverClient) async {
+            let remainders = await client.remainders(after: .caching, of: name)
+            remainders.filter {
+                $0.kind != Remainder.Kind.caches.rawValue && $0.kind != Remainder.Kind.partner.rawValue
+            }.warn()
+            guard let date = remainders.first(where: { $0.kind == Remainder.Kind.caches.rawValue })?.until else {
                 return
             }
             Console.complain("warning: through the alias, callers' caches may seal under \(name) until \(date)")
@@ -159,7 +163,9 @@ struct AliasCommand: ParsableCommand {
         }
 
         func run() async throws {
-            try await federation.use(needing: "aliases") { try await $0.removeAlias(alias, generation: generation) }
+            try await federation.withdraw(.caching, of: FederationOptions.tenant(of: alias), needing: "aliases") {
+                try await $0.removeAlias(alias, generation: generation)
+            }
             try federation.output.item(["removed": alias], text: "\(alias): removed")
         }
     }

@@ -141,7 +141,7 @@ struct CredentialCommand: ParsableCommand {
         }
 
         func run() async throws {
-            try await user.federation.use(needing: "credentials") {
+            try await user.federation.withdraw(.caller, of: user.scope, needing: "credentials") {
                 try await $0.revokeCredentials(of: user.name, in: user.scope, accessKey: accessKey ?? "")
             }
             try user.federation.output.item(

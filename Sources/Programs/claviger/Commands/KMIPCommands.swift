@@ -110,7 +110,11 @@ struct KMIPCommand: ParsableCommand {
 
         private func send(_ request: Claviger_V1_BindKmipCallerRequest) async throws -> Claviger_V1_KmipBinding {
             do {
-                return try await binding.federation.use(needing: feature) { try await $0.bindKMIPCaller(request) }
+                return try await binding.federation.use(needing: feature) { client in
+                    let made = try await client.bindKMIPCaller(request)
+                    if replace { await client.remainders(after: .caller, of: binding.placement).warn() }
+                    return made
+                }
             } catch let error as ClientError where error.reason == ReasonName.differentBindingExists {
                 throw ClientError(error.code, error.message + " with --replace")
             }
@@ -140,7 +144,7 @@ struct KMIPCommand: ParsableCommand {
         @OptionGroup var binding: Name
 
         func run() async throws {
-            try await binding.federation.use(needing: feature) {
+            try await binding.federation.withdraw(.caller, of: binding.placement, needing: feature) {
                 try await $0.unbindKMIPCaller(binding.name, in: binding.placement)
             }
             try binding.federation.output.item(

@@ -1,3 +1,4 @@
+import Administration
 import ArgumentParser
 import ClientAPI
 
@@ -24,10 +25,13 @@ extension KeyCommand {
         }
 
         func run() async throws {
-            let answer = try await key.federation.use(needing: "changes of single tags") {
-                try await $0.changeKeyTags(key.name, setting: tags.dictionary(), removing: remove)
+            do {
+                try await key.withdraw(.keyRights) {
+                    try await $0.changeKeyTags(key.name, setting: tags.dictionary(), removing: remove)
+                }
+            } catch let error as ClientError {
+                throw error.explainingAbsence(of: "changes of single tags")
             }
-            try key.show(answer)
         }
     }
 

@@ -61,8 +61,14 @@ struct KeyCacheCommand: AsyncParsableCommand {
         wanted.maxMessages = maxMessages ?? 0
         wanted.inherited = inherit
         let (found, subject) = try await federation.use(needing: "cache policies") { client in
+            // The answer shows a lower age, but not a lower bound on messages.
+            var hadCaches = false
+            if maxMessages != nil { hadCaches = (try? await client.cachePolicy(of: name))?.longestAgeMs != 0 }
             let found = try await choices == 0 ? client.cachePolicy(of: name) : replace(with: wanted, by: client)
             let subject = await client.ownName(of: name)
+            if choices > 0, found.longestAgeMs > found.maxAgeMs || hadCaches {
+                await client.remainders(after: .caching, of: subject).warn()
+            }
             return (found, subject)
         }
         let row = Row(

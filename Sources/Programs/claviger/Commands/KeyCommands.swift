@@ -64,7 +64,12 @@ struct KeyCommand: ParsableCommand {
         @OptionGroup var key: KeyOptions
 
         func run() async throws {
-            try key.show(await key.federation.use { try await $0.keyDetails(key.name, confirmed: true) })
+            try await key.federation.use { client in
+                let answer = try await client.keyDetails(key.name, confirmed: true)
+                // A partner's callers must not learn of the owner's other partners, so no node tells them.
+                let remainders = key.federation.callsAsPartner ? [] : await client.remainders(of: answer.key)
+                try key.show(answer, remainders: remainders, listsThem: true)
+            }
         }
     }
 
@@ -140,10 +145,9 @@ struct KeyCommand: ParsableCommand {
         @OptionGroup var expected: KeyGeneration
 
         func run() async throws {
-            let answer = try await key.showWithClusters {
+            try await key.withdraw(.keyState) {
                 try await $0.disableKey(key.name, expectedGeneration: expected.generation)
             }
-            answer.warnOfCaches()
         }
     }
 
@@ -176,8 +180,8 @@ struct KeyCommand: ParsableCommand {
 
         func run() async throws {
             let tags = try tags.dictionary()
-            try await key.show {
-                try await $0.setKeyTags(key.name, tags: tags, expectedGeneration: expected.generation).key
+            try await key.withdraw(.keyRights) {
+                try await $0.setKeyTags(key.name, tags: tags, expectedGeneration: expected.generation)
             }
         }
     }
@@ -192,21 +196,31 @@ struct KeyOptions: ParsableArguments {
     @Argument(help: ArgumentHelp("placement/tenant/key", valueName: "name"))
     var name: String
 
-    /// Prints a key with its description, its ARN and the clusters that need it, where the answer has them.
-    func show(_ answer: Claviger_V1_KeyResponse) throws {
-        let row = KeyRow(answer)
-        let sections = [row.details] + ClusterRecordRow.sections(row.clusters ?? [])
+    /// Prints a key with its description, its ARN and the clusters that need it, where the answer has them. JSON always
+    /// has the remainders, and the text has them with `listsThem`.
+    func show(_ answer: Claviger_V1_KeyResponse, remainders: [RemainderRow] = [], listsThem: Bool = false) throws {
+        let row = KeyRow(answer, remainders: remainders)
+        var sections = [row.details] + ClusterRecordRow.sections(row.clusters ?? [])
+        if listsThem, !remainders.isEmpty {
+            sections.append((["may still serve:"] + remainders.map(\.text)).joined(separator: "\n  "))
+        }
         try federation.output.item(row, text: sections.joined(separator: "\n\n"))
     }
 
-    /// Prints the answer to a change that can make versions unusable for Kubernetes clusters.
+    /// Prints the answer to a change that takes access away, and warns of what may serve all the same.
     @discardableResult
-    func showWithClusters(_ call: (FailoverClient) async throws -> Claviger_V1_KeyResponse) async throws
-        -> Claviger_V1_KeyResponse
-    {
-        let answer = try await federation.use(call)
-        try show(answer)
-        return answer
+    func withdraw(
+        _ change: Claviger_V1_DescribeReachRequest.Change, version: UInt32? = nil,
+        _ call: (FailoverClient) async throws -> Claviger_V1_KeyResponse
+    ) async throws -> Claviger_V1_KeyResponse {
+        try await federation.use { client in
+            let answer = try await call(client)
+            let remainders = await client.remainders(after: change, of: answer.key.name, version: version)
+            try show(answer, remainders: remainders)
+            remainders.warn()
+            if remainders.contains(where: \.isUnknown) { answer.warnOfCaches() }
+            return answer
+        }
     }
 
     /// Prints the key that a call returns.
@@ -219,8 +233,8 @@ struct KeyOptions: ParsableArguments {
 }
 
 extension Claviger_V1_KeyResponse {
-    /// Says, after a change that stops a use, that caches do not stop with it.
-    func warnOfCaches() {
+    /// A node of 0.3 tells of caches only, in its answer to the change.
+    fileprivate func warnOfCaches() {
         guard hasCaching else { return }
         let date = KeyCachingRow.date(caching.serveUntil)
         Console.complain("callers' caches may go on sealing and opening until \(date): restart them to end that sooner")

@@ -27,12 +27,18 @@ enum KeyLifecycleCommands {
             overriding clusters: [String] = [],
             evenIfCached: Bool = false
         ) async throws {
-            let answer = try await key.showWithClusters {
-                try await $0.changeState(
+            let change = { (client: FailoverClient) in
+                try await client.changeState(
                     method, of: key.name, version: version, days: days, evenIfUsed: evenIfUsed, overriding: clusters,
                     evenIfCached: evenIfCached, reason: reason ?? "", expectedGeneration: expected.generation)
             }
-            if method != .cancelDestruction, method != .destroyKey { answer.warnOfCaches() }
+            let answer: Claviger_V1_KeyResponse
+            if method == .cancelDestruction {
+                answer = try await key.federation.use(change)
+                try key.show(answer)
+            } else {
+                answer = try await key.withdraw(.keyState, version: version, change)
+            }
             for other in answer.key.versions where other.madeAs != 0 && other.madeAs == version {
                 Console.complain(
                     "version \(other.number) was also made as version \(other.madeAs), and has not changed. To change "
@@ -141,6 +147,8 @@ enum KeyLifecycleCommands {
             let refusedFor: [String]
             /// The versions below the floor under which caches may still seal. Nil for none.
             let cached: [KeyCachingRow.SealingRow]?
+            /// Nil in a dry run, and for none.
+            let mayStillServe: [RemainderRow]?
         }
 
         @OptionGroup var key: KeyOptions
@@ -156,10 +164,12 @@ enum KeyLifecycleCommands {
         @OptionGroup var expected: KeyGeneration
 
         func run() async throws {
-            let answer = try await key.federation.use {
-                try await $0.setFloor(
+            let (answer, remainders) = try await key.federation.use { client in
+                let answer = try await client.setFloor(
                     version, of: key.name, isDryRun: dryRun, overriding: overrides.clusters,
                     evenIfCached: caches.evenIfCached, expectedGeneration: expected.generation)
+                let remainders = dryRun ? [] : await client.remainders(after: .keyState, of: answer.key.name)
+                return (answer, remainders)
             }
             let hit = UsageRow(answer.hit)
             let title = "the floor \(dryRun ? "would be" : "is") version \(version), which affects:\n"
@@ -175,8 +185,10 @@ enum KeyLifecycleCommands {
                 text += "\nuntil then the floor would be refused"
             }
             let row = Row(
-                floor: version, dryRun: dryRun, hit: hit, refusedFor: refusedFor, cached: cached.isEmpty ? nil : cached)
+                floor: version, dryRun: dryRun, hit: hit, refusedFor: refusedFor, cached: cached.isEmpty ? nil : cached,
+                mayStillServe: remainders.isEmpty ? nil : remainders)
             try key.federation.output.item(row, text: text)
+            remainders.warn()
         }
     }
 

@@ -72,7 +72,10 @@ struct LeaseCommand: ParsableCommand {
 
         func run() async throws {
             let answer = try await federation.use(needing: "leases") { client in
-                try await client.revokeLeases(in: name, force: force, wait: noWait ? .zero : .seconds(10))
+                let answer = try await client.revokeLeases(in: name, force: force, wait: noWait ? .zero : .seconds(10))
+                let scope = name.hasSuffix("/") ? String(name.dropLast()) : name
+                if answer.awaitingRemoval > 0 { await client.remainders(after: .leases, of: scope).warn() }
+                return answer
             }
             let left = answer.awaitingRemoval
             guard prefix || answer.revoked > 0 || left > 0 else {

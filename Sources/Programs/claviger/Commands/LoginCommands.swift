@@ -48,8 +48,11 @@ struct LoginCommand: ParsableCommand {
 
         func run() async throws {
             let document = try TextFile.read(file == "-" ? "/dev/stdin" : file, limit: Self.limit)
-            let stored = try await method.federation.use(needing: LoginCommand.feature) {
-                try await $0.putLoginMethod(method.name, document: document, in: method.scope)
+            let stored = try await method.federation.use(needing: LoginCommand.feature) { client in
+                let stored = try await client.putLoginMethod(method.name, document: document, in: method.scope)
+                // Other terms end no token, but a holder that lacks them still logs callers in by the former ones.
+                await client.remainders(after: stored.endedRoles.isEmpty ? .setting : .caller, of: method.scope).warn()
+                return stored
             }
             var row = LoginMethodRow(stored.method)
             row.endedRoles = stored.endedRoles
@@ -115,7 +118,7 @@ struct LoginCommand: ParsableCommand {
         }
 
         func run() async throws {
-            try await method.federation.use(needing: LoginCommand.feature) {
+            try await method.federation.withdraw(.caller, of: method.scope, needing: LoginCommand.feature) {
                 try await $0.removeLoginMethod(method.name, role: role ?? "", in: method.scope)
             }
             let subject = role.map { "the role \($0) of \(method.name)" } ?? "the login method \(method.name)"

@@ -194,7 +194,9 @@ struct PartnerCommand: ParsableCommand {
         @OptionGroup var partner: Name
 
         func run() async throws {
-            let warnings = try await partner.federation.use(needing: feature) { client in
+            let warnings = try await partner.federation.withdraw(
+                .partner, of: partner.placement, partner: partner.name, needing: feature
+            ) { client in
                 let requests = await OpenRequests(in: partner.placement, by: client)
                 try await client.removePartner(partner.name, from: partner.placement)
                 await requests.reportClosed(by: client)

@@ -189,10 +189,17 @@ struct PolicyPut: ParsableArguments {
         let document = try TextFile.read(file, limit: Self.limit)
         let policy = try await federation.use { client in
             if strict { try await check(document, placement: placement, by: client) }
-            return try await put(document, placement: placement, by: client)
+            let policy = try await put(document, placement: placement, by: client)
+            if PolicyRow.mayTakeAccessAway(policy) { await client.remainders(afterPolicyOf: placement).warn() }
+            return policy
         }
         PolicyRow.warn(of: [policy])
         FederationOptions.warnOfWildcardsForDomains(in: document)
+        if placement.isEmpty, PolicyRow.namesTenant(document) {
+            Console.complain(
+                "warning: this policy names a tenant, and every node and every backup now has it, in every "
+                    + "jurisdiction: use names without a tenant for work on the federation")
+        }
         await federation.warnOfOtherTrustDomains(in: document, placements: placement.isEmpty ? [] : [placement])
         try federation.output.item(
             PolicyRow(policy),
@@ -254,8 +261,9 @@ struct PolicyDelete: ParsableArguments {
     }
 
     func run(_ federation: FederationOptions, placement: String = "") async throws {
-        _ = try await federation.use {
-            try await $0.deletePolicy(placement: placement, name: name, expectedGeneration: expected.generation)
+        try await federation.use { client in
+            _ = try await client.deletePolicy(placement: placement, name: name, expectedGeneration: expected.generation)
+            await client.remainders(afterPolicyOf: placement).warn()
         }
         try federation.output.item(
             Result(placement: placement, name: name), text: "\(placement.unlessEmpty ?? "federation") \(name): deleted")

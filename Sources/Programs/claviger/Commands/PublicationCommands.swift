@@ -109,6 +109,7 @@ struct PublicationCommand: ParsableCommand {
                 let requests = await OpenRequests(in: target.key.name, by: client)
                 let reply = try await client.revokePublication(of: target.key.name, to: target.partner)
                 await requests.reportClosed(by: client)
+                await client.remainders(after: .publication, of: reply.key.name, partner: target.partner).warn()
                 return reply
             }
             let row = PublicationRow(reply.publication)

@@ -3,6 +3,7 @@ import ArgumentParser
 import ClientAPI
 import FoundationEssentials
 import Identity
+import KeyModel
 import NIOCore
 import ProgramSupport
 import Topology
@@ -11,10 +12,18 @@ import Topology
 extension AuthorityCommand {
     struct Revoke: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            commandName: "revoke", abstract: "Makes all nodes refuse a certificate, including on open connections.")
+            commandName: "revoke", abstract: "Makes all nodes refuse a certificate, including on open connections.",
+            discussion: """
+                Every node stores the revocation, and every caller may list it. With --placement, only that placement \
+                stores it and refuses the name. Use that for the users and roles of a tenant.
+
+                Example:
+                  claviger ca revoke --uri spiffe://example.org/tenant/acme/user/ann --placement eu
+                """)
 
         @OptionGroup var subject: RevocationOptions
-        @Option(help: "The reason. It appears in the revocation list, which every caller may read.") var reason = ""
+        @Option(help: "The reason. It appears in the revocation list. Without --placement, every caller may read that.")
+        var reason = ""
 
         func run() async throws { try await subject.setRevoked(true, reason: reason) }
     }
@@ -33,6 +42,9 @@ extension AuthorityCommand {
 
         @OptionGroup var federation: FederationOptions
 
+        @Option(help: ArgumentHelp("Prints the names that only this placement refuses.", valueName: "name"))
+        var placement: RequiredName?
+
         private struct Row: Encodable {
             let subject: String
             let since: String
@@ -40,10 +52,22 @@ extension AuthorityCommand {
         }
 
         func run() async throws {
-            let entries = try await federation.use { try await $0.revocations().entries }
             try federation.output.list(
-                entries.map { Row(subject: $0.subject, since: Timestamp.text($0.revoked) ?? "", reason: $0.reason) },
+                try await rows(),
                 [Column("subject") { $0.subject }, Column("since") { $0.since }, Column("reason") { $0.reason }])
+        }
+
+        private func rows() async throws -> [Row] {
+            guard let placement else {
+                let entries = try await federation.use { try await $0.revocations().entries }
+                return entries.map {
+                    Row(subject: $0.subject, since: Timestamp.text($0.revoked) ?? "", reason: $0.reason)
+                }
+            }
+            let entries = try await federation.use(needing: RevocationOptions.feature) {
+                try await $0.revokedNames(in: placement.text)
+            }
+            return entries.map { Row(subject: $0.subject, since: Timestamp.text($0.revoked) ?? "", reason: $0.reason) }
         }
     }
 
@@ -112,6 +136,12 @@ struct RevocationOptions: ParsableArguments {
     @Option(
         help: "Selects all certificates with this SPIFFE ID, including future ones.", transform: { try SPIFFEID($0) })
     var uri: SPIFFEID?
+    @Option(
+        help: ArgumentHelp(
+            "Changes the list of this placement, which no other node stores. It requires --uri.", valueName: "name"))
+    var placement: RequiredName?
+
+    fileprivate static let feature = "revocations in a placement"
 
     private struct Result: Encodable {
         let subject: String
@@ -120,11 +150,17 @@ struct RevocationOptions: ParsableArguments {
         /// The grants that the subject made or may have made, and the placements where not all could be listed.
         let grants: [GrantRow]
         let placementsNotListed: [String]
+        /// Nil for the list of the federation.
+        var placement: String?
     }
 
     func validate() throws {
         guard [cert, key, uri?.uri].count(where: { $0 != nil }) == 1 else {
             throw ValidationError("specify one of --cert, --key and --uri")
+        }
+        guard placement == nil || uri != nil else {
+            throw ValidationError(
+                "--placement requires --uri. The fingerprint of a key names nobody, so revoke it without --placement")
         }
     }
 
@@ -140,12 +176,12 @@ struct RevocationOptions: ParsableArguments {
 
     /// Changes the list, and prints what it says now and what that means for the subject's grants.
     func setRevoked(_ isRevoked: Bool, reason: String = "") async throws {
+        if let uri, let placement { return try await setRevoked(isRevoked, uri, in: placement.text, reason: reason) }
         let certificates = try cert.map { try CertificateFile.summaries(inPEMOrDER: $0) } ?? []
         let certificate = certificates.first
         Self.warnOfFurtherKeys(in: certificates)
         let subject = certificate?.key ?? key?.lowercased() ?? uri?.uri ?? ""
         let issuer = (uri ?? certificate?.identity)?.uri
-        let words = isRevoked ? ("is revoked", "was already revoked") : ("is no longer revoked", "was not on the list")
         if let uri { FederationOptions.warnUnlessCaller(uri.uri) }
         try await federation.use { client in
             let isChanged: Bool
@@ -162,11 +198,62 @@ struct RevocationOptions: ParsableArguments {
             let result = Result(
                 subject: subject, revoked: isRevoked, changed: isChanged, grants: grants?.rows ?? [],
                 placementsNotListed: grants?.unlisted ?? [])
-            let lines = ["\(subject) \(isChanged ? words.0 : words.1)"] + (grants?.lines(isByKey: uri == nil) ?? [])
+            let lines =
+                ["\(subject) \(Self.outcome(isRevoked, isChanged))"] + (grants?.lines(isByKey: uri == nil) ?? [])
             try federation.output.item(result, text: lines.joined(separator: "\n"))
             grants?.warn()
-            if isRevoked { await federation.warnOfOtherTrustDomains(in: subject) }
-            if isRevoked, key != nil { await federation.warnIfFingerprintOfPartner(subject) }
+            Self.warnOfTenant(in: subject, isRevoked: isRevoked)
+            guard isRevoked else { return }
+            let identity = uri ?? certificate?.identity
+            await client.remaindersInFederation(
+                endsCaller: identity?.nodeName == nil, mayHitNode: identity.map { $0.nodeName != nil } ?? true
+            ).warn()
+            await federation.warnOfOtherTrustDomains(in: subject)
+            if key != nil { await federation.warnIfFingerprintOfPartner(subject) }
         }
+    }
+
+    /// As above for the list of one placement. No call takes the name to a node outside it.
+    private func setRevoked(_ isRevoked: Bool, _ name: SPIFFEID, in placement: String, reason: String) async throws {
+        let subject = name.uri
+        FederationOptions.warnUnlessCaller(subject)
+        try await federation.use(needing: Self.feature) { client in
+            let isChanged = try await client.setRevoked(isRevoked, name: subject, reason: reason, in: placement)
+            let grants = await IssuedGrants(by: subject, only: placement, client: client)
+            let result = Result(
+                subject: subject, revoked: isRevoked, changed: isChanged, grants: grants.rows,
+                placementsNotListed: grants.unlisted, placement: placement)
+            let title = "\(subject) \(Self.outcome(isRevoked, isChanged)) in placement \(placement)"
+            try federation.output.item(result, text: ([title] + grants.lines(isByKey: false)).joined(separator: "\n"))
+            grants.warn()
+            guard isRevoked else { return await Self.warnIfRevokedEverywhere(subject, by: client) }
+            await client.remainders(after: .caller, of: placement).warn()
+            await federation.warnOfOtherTrustDomains(in: subject, placements: [placement])
+        }
+    }
+
+    private static func outcome(_ isRevoked: Bool, _ isChanged: Bool) -> String {
+        switch (isRevoked, isChanged) {
+        case (true, true): "is revoked"
+        case (true, false): "was already revoked"
+        case (false, true): "is no longer revoked"
+        case (false, false): "was not on the list"
+        }
+    }
+
+    private static func warnOfTenant(in subject: String, isRevoked: Bool) {
+        guard PrincipalPattern.namesTenant(subject) else { return }
+        let fact =
+            isRevoked
+            ? "every node now stores it, in every jurisdiction, and every caller may list it"
+            : "the directory's log and audit records now have it, and a revocation in a placement still holds"
+        Console.complain("warning: this name has a tenant, and \(fact): use --placement for such names")
+    }
+
+    /// The list of the federation is fetched whole, so that the question does not carry the name.
+    private static func warnIfRevokedEverywhere(_ subject: String, by client: FailoverClient) async {
+        let entries = try? await client.revocations(timeout: .seconds(3)).entries
+        guard entries?.contains(where: { $0.subject == subject }) == true else { return }
+        Console.complain("warning: all nodes still refuse this name: repeat the command without --placement")
     }
 }

@@ -25,6 +25,7 @@ extension SecretsCommand {
                 try target.requireValues()
                 try await client.changeSecret(secret.name, .delete, versions: version)
                 try target.report("deleted", to: secret.federation.output)
+                await client.remainders(after: .secret, of: secret.name).warn()
             }
         }
     }
@@ -81,6 +82,7 @@ extension SecretsCommand {
                 guard try consent.isGiven(to: "destroy", after: consequences) else { return }
                 try await client.changeSecret(secret.name, all ? .remove : .destroy, versions: version)
                 try target.report("destroyed", to: secret.federation.output)
+                await client.remainders(after: .secret, of: secret.name).warn()
             }
         }
     }

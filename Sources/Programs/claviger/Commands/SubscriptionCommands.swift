@@ -97,7 +97,9 @@ struct SubscriptionCommand: ParsableCommand {
         var withoutReport = false
 
         func run() async throws {
-            try await copy.federation.use(needing: feature) {
+            // The copy gives up its name, so the question is about its tenant.
+            try await copy.federation.withdraw(.caching, of: FederationOptions.tenant(of: copy.name), needing: feature)
+            {
                 try await $0.removeSubscription(copy.name, evenIfUsed: evenIfUsed, withoutReport: withoutReport)
             }
             let report = withoutReport ? "" : "\nIt stays in the list until its owner has recorded the wipe."

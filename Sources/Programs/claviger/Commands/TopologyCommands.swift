@@ -45,7 +45,8 @@ struct TopologyCommand: ParsableCommand {
             try await topology.federation.reconfigure { client in
                 let (plan, plannedScope) = try await file.plan(client, abandoning: change.abandon)
                 var scope = plannedScope
-                let founded = try await client.describeFederation().placements.filter { $0.group != 0 }.map(\.name)
+                let before = try await client.describeFederation().placements.filter { $0.group != 0 }
+                let founded = before.map(\.name)
                 var limit: [String]?
                 try await plan.carryOut(within: change.wait, on: topology.federation.output) {
                     limit = try consent.limit(for: plan)
@@ -59,6 +60,7 @@ struct TopologyCommand: ParsableCommand {
                         file.topology.placements.map(\.name).filter { !founded.contains($0) }, client)
                     try await InitialPolicies(client: client, topology: file.topology).store()
                 }
+                if !plan.diff.isEmpty { await client.remainders(afterApplying: file.topology, to: before).warn() }
                 // A placement that does not answer this operator is no reason to fail.
                 for name in founded where file.topology.placements.contains(where: { $0.name == name }) {
                     try? await client.listApprovals(placement: name, timeout: .seconds(2)).warn(about: name)
@@ -89,6 +91,7 @@ struct TopologyOptions: ParsableArguments {
         let text = try TextFile.read(file, limit: FederationTopology.fileLimit)
         let topology = try FederationTopology.parse(text, source: file)
         for warning in topology.warnings { Console.complain("warning: \(warning)") }
+        topology.warnOfTenants()
         return TopologyFile(path: file, text: text, topology: topology)
     }
 }

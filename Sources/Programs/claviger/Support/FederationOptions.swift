@@ -126,6 +126,9 @@ struct FederationOptions: ParsableArguments {
     /// The file of the federation that is called as its partner; nil for the caller's own.
     private var trust: String? { global.trust ?? (directory == nil ? EnvironmentVariable.trust.value : nil) }
 
+    /// Whether the command calls another federation, as its partner.
+    var callsAsPartner: Bool { trust != nil }
+
     /// The identity that calls are made with.
     func identity() throws -> IdentityDirectory {
         try given().identity ?? LocalLayout(named: directory).identity(named: "admin")

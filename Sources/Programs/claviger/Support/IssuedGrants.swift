@@ -1,5 +1,6 @@
 import Administration
 import ClientAPI
+import KeyModel
 import NIOCore
 import ProgramSupport
 
@@ -17,21 +18,28 @@ struct IssuedGrants {
     private var warnings: [String] = []
 
     /// Never fails, because the revocation is in force by now: what cannot be listed becomes a warning.
-    init(by issuer: String?, client: FailoverClient) async {
+    /// Without `only`, all placements are asked.
+    init(by issuer: String?, only placement: String? = nil, client: FailoverClient) async {
         self.issuer = issuer
         let placements: [String]
         do {
-            placements = try await client.describeFederation().placements.map(\.name)
+            if let placement {
+                placements = [placement]
+            } else {
+                placements = try await client.describeFederation().placements.map(\.name)
+            }
         } catch {
             warnings = ["no grants were listed: \(error)"]
             return
         }
+        // The name of a tenant goes only to the placement that the operator has named for it.
+        let filter = placement == nil && issuer.map(PrincipalPattern.namesTenant) == true ? nil : issuer
         let answers = await withTaskGroup(of: Answer.self) { group in
-            for name in placements { group.addTask { await Self.ask(name, issuer: issuer, client: client) } }
+            for name in placements { group.addTask { await Self.ask(name, issuer: filter, client: client) } }
             return await group.reduce(into: [Answer]()) { $0.append($1) }
         }
         for answer in answers.sorted(by: { $0.placement < $1.placement }) {
-            rows += answer.grants.filter { $0.cause != "ended" }.map(GrantRow.init)
+            rows += answer.grants.filter { $0.cause != "ended" && $0.issuer == issuer ?? $0.issuer }.map(GrantRow.init)
             guard let problem = answer.problem else { continue }
             unlisted.append(answer.placement)
             warnings.append(

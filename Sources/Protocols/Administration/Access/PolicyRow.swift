@@ -1,5 +1,6 @@
 package import ClientAPI
 import KeyModel
+import PolicyText
 
 /// A policy as commands show it.
 package struct PolicyRow: Encodable {
@@ -15,6 +16,22 @@ package struct PolicyRow: Encodable {
         generation = policy.generation
         changed = Timestamp.text(policy.changed)
         document = policy.document
+    }
+
+    /// Whether storing the policy may have taken access away. Only a new one that forbids nothing has surely not.
+    package static func mayTakeAccessAway(_ stored: Claviger_V1_Policy) -> Bool {
+        guard stored.generation == 1, let policy = try? PolicyDocument.parseShown(stored.document, name: stored.name)
+        else { return true }
+        return policy.statements.contains { $0.effect == .forbid }
+    }
+
+    /// Whether a document names a tenant, in a selector or in a principal. False for one that cannot be read.
+    package static func namesTenant(_ document: String) -> Bool {
+        let statements = (try? PolicyDocument.parse(document, name: "policy"))?.statements ?? []
+        return statements.contains { statement in
+            statement.keys.tenant != nil || statement.secrets?.tenant != nil
+                || statement.principals.contains { PrincipalPattern.namesTenant($0.text) }
+        }
     }
 
     package static let columns: [Column<PolicyRow>] = [

@@ -89,6 +89,8 @@ package struct KeyRow: Encodable {
     /// Nil where the answer does not say who has fetched the key.
     var releases: [ReleaseRow]?
     var releasesWithheld: Bool?
+    /// What may go on serving of what the key's state rules out. Nil if there is nothing, or if nobody has asked.
+    var mayStillServe: [RemainderRow]?
 
     package init(_ key: Claviger_V1_Key) {
         name = key.name
@@ -123,8 +125,9 @@ package struct KeyRow: Encodable {
     }
 
     /// With the description, the ARN and the clusters that need the key, where the answer has them.
-    package init(_ answer: Claviger_V1_KeyResponse) {
+    package init(_ answer: Claviger_V1_KeyResponse, remainders: [RemainderRow] = []) {
         self.init(answer.key)
+        mayStillServe = remainders.isEmpty ? nil : remainders
         arn = answer.arn.unlessEmpty
         description = answer.keyDescription.unlessEmpty
         clusters = answer.clusterRecords.isEmpty ? nil : answer.clusterRecords.map(ClusterRecordRow.init)

@@ -162,6 +162,12 @@ package nonisolated struct Claviger_V1_DescribeReachRequest: Sendable {
 
     /// The name is a placement or a tenant: a setting that only the holders enforce is stricter.
     case setting // = 9
+
+    /// The name is a lease, or the mount or role with which the names of leases begin: they have ended.
+    case leases // = 10
+
+    /// The name is a key: as CHANGE_KEY_STATE, if the key were disabled now.
+    case keyIfDisabled // = 11
     case UNRECOGNIZED(Int)
 
     package init() {
@@ -180,6 +186,8 @@ package nonisolated struct Claviger_V1_DescribeReachRequest: Sendable {
       case 7: self = .secret
       case 8: self = .caching
       case 9: self = .setting
+      case 10: self = .leases
+      case 11: self = .keyIfDisabled
       default: self = .UNRECOGNIZED(rawValue)
       }
     }
@@ -196,6 +204,8 @@ package nonisolated struct Claviger_V1_DescribeReachRequest: Sendable {
       case .secret: return 7
       case .caching: return 8
       case .setting: return 9
+      case .leases: return 10
+      case .keyIfDisabled: return 11
       case .UNRECOGNIZED(let i): return i
       }
     }
@@ -212,6 +222,8 @@ package nonisolated struct Claviger_V1_DescribeReachRequest: Sendable {
       .secret,
       .caching,
       .setting,
+      .leases,
+      .keyIfDisabled,
     ]
 
   }
@@ -501,7 +513,7 @@ nonisolated extension Claviger_V1_DescribeReachRequest: SwiftProtobuf.Message, S
 }
 
 nonisolated extension Claviger_V1_DescribeReachRequest.Change: SwiftProtobuf._ProtoNameProviding {
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0CHANGE_UNSPECIFIED\0\u{1}CHANGE_KEY_STATE\0\u{1}CHANGE_KEY_RIGHTS\0\u{1}CHANGE_PUBLICATION\0\u{1}CHANGE_PARTNER\0\u{1}CHANGE_CALLER\0\u{1}CHANGE_POLICY\0\u{1}CHANGE_SECRET\0\u{1}CHANGE_CACHING\0\u{1}CHANGE_SETTING\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0CHANGE_UNSPECIFIED\0\u{1}CHANGE_KEY_STATE\0\u{1}CHANGE_KEY_RIGHTS\0\u{1}CHANGE_PUBLICATION\0\u{1}CHANGE_PARTNER\0\u{1}CHANGE_CALLER\0\u{1}CHANGE_POLICY\0\u{1}CHANGE_SECRET\0\u{1}CHANGE_CACHING\0\u{1}CHANGE_SETTING\0\u{1}CHANGE_LEASES\0\u{1}CHANGE_KEY_IF_DISABLED\0")
 }
 
 nonisolated extension Claviger_V1_DescribeReachResponse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {

@@ -59,6 +59,9 @@ enum KeyRoutes {
                 row: Listed.init)
         },
         Route("keys/show", fields: ["key"]) { call in try await show(call.text("key"), by: call.client) },
+        Route("keys/reach", fields: ["key"]) { call in
+            await call.client.remainders(after: .keyIfDisabled, of: try call.text("key"))
+        },
         Route("keys/usage", fields: ["key"]) { call in UsageRow(try await call.client.usage(of: call.text("key"))) },
         Route("keys/grants", fields: ["key"]) { call in
             try await call.client.listGrants(key: call.text("key")).grants.map(GrantRow.init)
@@ -114,7 +117,8 @@ enum KeyRoutes {
         let outages: [ClientError.Code] = [.noLeader, .deadlineExceeded, .unreachable, .stale]
         do {
             let answer = try await client.keyDetails(name, confirmed: true, timeout: .seconds(4))
-            return Shown(key: KeyRow(answer), isConfirmed: true)
+            let remainders = await client.remainders(of: answer.key)
+            return Shown(key: KeyRow(answer, remainders: remainders), isConfirmed: true)
         } catch  where outages.contains(error.code) {
             return Shown(key: KeyRow(try await client.keyDetails(name, confirmed: false)), isConfirmed: false)
         }

@@ -93,6 +93,8 @@ package struct WithdrawalHandler: NativeHandler {
         case .secret: return .secret
         case .caching: return .caching
         case .setting: return .setting
+        case .leases: return .leases
+        case .keyIfDisabled: return .keyIfDisabled
         case .unspecified, .UNRECOGNIZED: throw KMSError(.invalidRequest, "the request names no change that is known")
         }
     }

@@ -9,10 +9,10 @@ package struct ReachService: Sendable {
     /// The kind of change that a caller asks about. It decides what the name in the question is.
     package enum Change: Sendable {
         case keyState(only: KeyVersionNumber?)
-        case keyRights
+        case keyIfDisabled, keyRights
         case publication(partner: String)
         case partner(String)
-        case caller, policy, secret, caching, setting
+        case caller, policy, secret, caching, setting, leases
     }
 
     /// A holder that is connected answers in milliseconds. The others are named.
@@ -35,7 +35,7 @@ package struct ReachService: Sendable {
             if let key {
                 addFacts(of: key, to: &reach, at: runtime, in: context)
             } else {
-                Self.addFacts(within: scope.tenant, for: change, to: &reach, from: runtime.view)
+                Self.addFacts(within: scope, for: change, to: &reach, from: runtime.view)
             }
             let query = AppliedIndexQuery(placement: runtime.name, index: runtime.appliedToken.index, core: core)
             let timeout = min(Self.patience, context.remaining / 2)
@@ -62,15 +62,16 @@ package struct ReachService: Sendable {
         return key
     }
 
-    private func addFacts(of key: Key, to reach: inout Reach, at runtime: PlacementRuntime, in context: RequestContext) {
+    private func addFacts(of key: Key, to reach: inout Reach, at runtime: PlacementRuntime, in context: RequestContext)
+    {
         reach.longestCacheAge = key.longestCacheAge(tenant: runtime.view.tenant(key.tenant))
         reach.clusters = core.visibleClusterRecords(of: key, in: context).map(\.record)
         reach.publishedKeys = [key]
     }
 
-    /// Nil stands for all tenants. Only the changes that need them pay for reading the grants and the leases.
-    private static func addFacts(within tenant: TenantName?, for change: Change, to reach: inout Reach, from view: KeyView)
-    {
+    /// Only the changes that need them pay for reading the grants and the leases.
+    private static func addFacts(within scope: Scope, for change: Change, to reach: inout Reach, from view: KeyView) {
+        let tenant = scope.tenant
         let tenants = tenant.map { [$0] } ?? view.tenants.map(\.name)
         reach.longestCacheAge = tenants.map(view.longestCacheAge).max() ?? 0
         reach.hasReleasableKeys = tenants.contains(where: view.hasReleasableKeys)
@@ -84,7 +85,11 @@ package struct ReachService: Sendable {
             reach.grants = view.grantsByKey.values.flatMap(\.self)
             reach.leases = leases(of: tenant, in: view)
         case .caller: reach.leases = leases(of: tenant, in: view)
-        case .keyState, .keyRights, .publication, .secret, .caching, .setting: break
+        case .leases:
+            reach.leases = leases(of: tenant, in: view).filter {
+                $0.state == .ended && "\($0.id)/".hasPrefix("\(scope.secret ?? "")/")
+            }
+        case .keyState, .keyIfDisabled, .keyRights, .publication, .secret, .caching, .setting: break
         }
     }
 
@@ -100,8 +105,11 @@ extension ReachService.Change {
     /// Any of them allows the question. The first one names its record.
     fileprivate var actions: [Action] {
         switch self {
-        case .keyState:
-            [.describeKey, .disableKey, .deactivateKey, .compromiseKey, .scheduleDestruction, .destroyKey, .setKeyFloor]
+        case .keyState, .keyIfDisabled:
+            [
+                .describeKey, .disableKey, .deactivateKey, .compromiseKey, .scheduleDestruction, .destroyKey,
+                .setKeyFloor,
+            ]
         case .keyRights: [.describeKey, .revokeGrant, .tagKey]
         case .publication: [.describeKey, .revokePublication]
         case .partner, .policy: [.getPolicy, .putPolicy]
@@ -109,12 +117,16 @@ extension ReachService.Change {
         case .secret: [.describeSecret, .deleteSecret, .destroySecret, .configureSecret]
         case .caching: [.describeKey, .setCachePolicy, .tagKey, .destroyKey]
         case .setting: [.listLimits, .setLimit, .getPolicy, .setApprovers]
+        case .leases: [.listLeases, .revokeLease]
         }
     }
 
     fileprivate func withdrawal(of key: Key?) throws(KMSError) -> Withdrawal {
         switch (self, key) {
         case (.keyState(let number), let key?): return .keyState(key, only: number)
+        case (.keyIfDisabled, var key?):
+            key.isEnabled = false
+            return .keyState(key, only: nil)
         case (.keyRights, let key?): return .keyRights(key)
         case (.publication(let partner), let key?): return .publication(key, partner: partner)
         case (.partner(let partner), _): return .partner(partner)
@@ -123,7 +135,8 @@ extension ReachService.Change {
         case (.secret, _): return .secret
         case (.caching, _): return .caching
         case (.setting, _): return .setting
-        case (.keyState, nil), (.keyRights, nil), (.publication, nil):
+        case (.leases, _): return .leases
+        case (.keyState, nil), (.keyIfDisabled, nil), (.keyRights, nil), (.publication, nil):
             throw KMSError(.internalError, "the question about a key has found none")
         }
     }
@@ -134,15 +147,15 @@ private struct Scope {
     let placement: PlacementName
     private(set) var tenant: TenantName?
     private(set) var key: KeyName?
-    private var secret: String?
+    private(set) var secret: String?
 
     init(_ text: String, for change: ReachService.Change) throws(KMSError) {
         let parts = text.split(separator: "/", maxSplits: 2, omittingEmptySubsequences: false).map(String.init)
         placement = try PlacementName(parts.first ?? "")
         if parts.count > 1 { tenant = try TenantName(parts[1]) }
         switch change {
-        case .keyState, .keyRights, .publication: key = try KeyName(parsing: text)
-        case .secret: secret = try SecretName(parsing: text).path
+        case .keyState, .keyIfDisabled, .keyRights, .publication: key = try KeyName(parsing: text)
+        case .secret, .leases: secret = try SecretName(parsing: text).path
         case .caching: if parts.count != 2 { key = try KeyName(parsing: text) }
         case .partner, .policy:
             guard parts.count == 1 else { throw KMSError(.invalidRequest, "this change is about a whole placement") }

@@ -143,7 +143,8 @@ extension LoginService {
         try transaction.put(row, tenant: tenant, name: name)
         try delete(roles: dropped, of: name, tenant: tenant, in: &transaction)
         for role in added {
-            try credentials.checkMayHaveCredentials(TenantPrincipal(.role, named: role, of: tenant), at: transaction.runtime)
+            try credentials.checkMayHaveCredentials(
+                TenantPrincipal(.role, named: role, of: tenant), at: transaction.runtime)
             try transaction.put(LoginRoleRow(), tenant: tenant, name: LoginRoleRow.name(method: name, role: role))
         }
         let keepsFetchedKeys = old?.keySource == new.keySource && old?.issuer == new.issuer

@@ -3,10 +3,10 @@
 import { CallError, call } from "../lib/api.js";
 import { confirmChange } from "../lib/change.js";
 import { fill, h } from "../lib/dom.js";
-import { listed } from "../lib/format.js";
+import { listed, sentence } from "../lib/format.js";
 import { choice, field, input, select } from "../lib/forms.js";
 import { navigate, refresh } from "../lib/router.js";
-import { notice, toast } from "../lib/ui.js";
+import { load, notice, toast, withCommands } from "../lib/ui.js";
 import { keyURL, neededVersions, withoutPlacement } from "./words.js";
 
 /** @typedef {import("./types.js").Key} Key */
@@ -98,19 +98,16 @@ export async function rotate(key) {
 /**
  * @param {Key} key
  * @param {boolean} knowsClusters whether the user may see the records of clusters
- * @param {string[]} partners those that may have a lease
  */
-export async function disable(key, knowsClusters, partners) {
+export async function disable(key, knowsClusters) {
   const clusters = key.clusters ?? [];
   const names = listed(clusters.map(({ cluster }) => cluster));
   const body = [
     h("p", {}, "This stops all use of the key, in every version, until it is enabled again. Nothing is destroyed."),
-    partners.length > 0 &&
-      notice(
-        "warning",
-        `Partners have copies of this key: ${listed(partners)}`,
-        "An honest partner stops at its next pull. If it is cut off, it goes on until its lease ends.",
-      ),
+    // Disabling can be urgent, so the dialog does not wait for this.
+    load(h("div"), async () =>
+      remainderNotice("These may go on serving afterwards", await call("keys/reach", { key: key.name })),
+    ),
     clusters.length > 0 &&
       notice(
         "warning",
@@ -123,6 +120,16 @@ export async function disable(key, knowsClusters, partners) {
       notice("unknown", "It is not known whether a Kubernetes cluster needs this key", "That requires getKeyUsage."),
   ];
   if (await change(key, "Disable", body)) toast(`Disabled ${key.name}.`);
+}
+
+/**
+ * What a key's state does not stop at once.
+ * @param {string} title
+ * @param {import("./types.js").Remainder[]} rows
+ */
+export function remainderNotice(title, rows) {
+  const tone = rows.some(({ kind }) => kind === "unknown") ? "unknown" : "warning";
+  return rows.length > 0 && notice(tone, title, ...rows.map(({ text }) => withCommands(sentence(text))));
 }
 
 /** @param {Key} key */

@@ -20,7 +20,7 @@ import {
 } from "../lib/ui.js";
 import { absent, caller, chips, fixed, moment, trail, unlessDenied } from "../lib/values.js";
 import { publicationTable } from "../partners/publications.js";
-import { disable, enable, rotate } from "./changes.js";
+import { disable, enable, remainderNotice, rotate } from "./changes.js";
 import { objectCards, releaseCard } from "./objects.js";
 import { receiptCard } from "./receipt.js";
 import { canRotate, neededVersions, needs, rotationRule, stateBadge } from "./words.js";
@@ -63,14 +63,10 @@ export async function showKey({ root, signal }, name) {
     const found = await unlessDenied(call("keys/grants", { key: key.name }, signal));
     return found ? grantTable(found) : emptyState("Not shown to you", "Grants require the action listGrants.");
   });
-  /** @type {string[]} */
-  let partners = [];
   const publications =
     key.exportable &&
     load(h("div"), async () => {
       const found = await publicationsOf(key, signal);
-      const leased = found?.rows.filter(({ leaseEnds }) => leaseEnds && Date.parse(leaseEnds) > Date.now());
-      partners = leased?.map(({ partner }) => partner) ?? [];
       return found ? publicationTable(found, false) : emptyState("Not shown to you", "Publications require listKeys.");
     });
   const hasEnded = ["destroyed", "pending destruction"].includes(key.state);
@@ -83,10 +79,11 @@ export async function showKey({ root, signal }, name) {
       key.description,
       h("a", { href: records, class: "beside" }, "Audit records"),
       !hasEnded && key.enabled && canRotate(key) && button("Rotate…", () => rotate(key)),
-      !hasEnded && key.enabled && button("Disable…", () => disable(key, knowsClusters, partners)),
+      !hasEnded && key.enabled && button("Disable…", () => disable(key, knowsClusters)),
       !hasEnded && !key.enabled && button("Enable…", () => enable(key), "primary"),
     ),
     warnings(key, name, isConfirmed),
+    key.mayStillServe && remainderNotice("What was taken out of use may still serve", key.mayStillServe),
     h(
       "div",
       { class: "columns even" },

@@ -64,6 +64,7 @@
  * @property {Release[]} [releases]
  * @property {{partner: string, source: string, actions: string[], leaseEnds: Time}} [origin]
  * @property {boolean} [awaitsPartners]
+ * @property {Remainder[]} [mayStillServe]
  */
 /** @typedef {Listed & Details} Key */
 /**
@@ -95,6 +96,12 @@
  * @property {string} [cause]
  */
 /** @typedef {{confirmed: Time, attestedBy: string | null}} Wipe */
+/**
+ * @typedef {object} Remainder
+ * @property {string} kind
+ * @property {string} text
+ */
+
 /**
  * @typedef {object} PartnerWipe
  * @property {string} partner

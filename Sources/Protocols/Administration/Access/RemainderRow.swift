@@ -1,0 +1,128 @@
+package import ClientAPI
+import Compliance
+import NIOCore
+import ProgramSupport
+
+/// Something that may still serve after access was taken away, as commands and the console show it.
+package struct RemainderRow: Encodable, Sendable {
+    /// The kind of the row that stands for an answer which could not be had.
+    private static let unknownKind = "unknown"
+
+    package let kind: String
+    @Nullable var subject: String?
+    /// Nil if it does not end by itself.
+    @Nullable package var until: String?
+    package fileprivate(set) var text: String
+
+    package var isUnknown: Bool { kind == Self.unknownKind }
+
+    init(_ remainder: Claviger_V1_DescribeReachResponse.Remainder) {
+        kind = remainder.kind
+        text = TerminalText.line(remainder.text)
+        subject = remainder.subject.unlessEmpty
+        until = Timestamp.text(remainder.until)
+    }
+
+    init(_ remainder: Remainder) {
+        kind = remainder.kind.rawValue
+        text = remainder.text
+        subject = remainder.subject.unlessEmpty
+        until = remainder.until.flatMap { Timestamp.text($0) }
+    }
+
+    /// An empty list would say that nothing is left.
+    init(unknownAfter error: ClientError) {
+        let cause = error.code == .unsupported ? "the node runs an older release" : "\(error)"
+        kind = Self.unknownKind
+        text = "what may still serve is not known (\(cause)): holders that are cut off, caches and partners may go on"
+        subject = nil
+        until = nil
+    }
+}
+
+extension [RemainderRow] {
+    /// Writes each to standard error.
+    package func warn() {
+        for row in self { Console.complain("warning: \(row.text)") }
+    }
+}
+
+/// None of these throws, because the change is in force by the time that they are asked.
+extension FailoverClient {
+    /// A placement without a quorum must not hold up the answer to an urgent command.
+    private static let timeForReach = TimeAmount.seconds(5)
+
+    /// What may still serve after a change of a placement, a tenant, a key or a secret.
+    package func remainders(
+        after change: Claviger_V1_DescribeReachRequest.Change, of name: String, version: UInt32? = nil,
+        partner: String = ""
+    ) async -> [RemainderRow] {
+        var request = Claviger_V1_DescribeReachRequest()
+        request.name = name
+        request.change = change
+        request.partner = partner
+        if let version { request.version = version }
+        do {
+            return try await reach(of: request, timeout: Self.timeForReach).map(RemainderRow.init)
+        } catch {
+            return [RemainderRow(unknownAfter: error)]
+        }
+    }
+
+    /// What may still serve of all that a key's row has ruled out. A key in full use costs no call.
+    package func remainders(of key: Claviger_V1_Key) async -> [RemainderRow] {
+        let inUse: [Claviger_V1_KeyState] = [.active, .deactivated, .pending, .preActive]
+        let hasLostVersions = key.floor > 1 || key.versions.contains { !inUse.contains($0.state) }
+        // Only an exportable key can have a publication that has ended.
+        guard key.state != .active || hasLostVersions || key.exportable else { return [] }
+        return await remainders(after: .keyState, of: key.name)
+    }
+
+    /// What may still serve after a policy allows less. An empty name stands for the federation.
+    package func remainders(afterPolicyOf placement: String) async -> [RemainderRow] {
+        await placement.isEmpty ? remaindersInFederation() : remainders(after: .policy, of: placement)
+    }
+
+    /// What may still serve after a change of the directory. `endsCaller` adds what a caller may have kept of each
+    /// placement. No placement is told who that caller is.
+    package func remaindersInFederation(endsCaller: Bool = false, mayHitNode: Bool = false) async -> [RemainderRow] {
+        let federation: Claviger_V1_DescribeFederationResponse
+        do {
+            federation = try await describeFederation()
+        } catch {
+            return [RemainderRow(unknownAfter: error)]
+        }
+        async let kept = keptByCallers(of: endsCaller ? federation.placements.map(\.name) : [])
+        // No date follows from a change of the directory, so the present one does not matter.
+        var reach = Reach(now: 0)
+        reach.silentNodes = await nodesWithoutDirectory(among: federation.nodes.map(\.name), but: federation.answeredBy)
+        return await reach.remainders(after: .federation(mayHitNode: mayHitNode)).map(RemainderRow.init) + kept
+    }
+
+    /// A node lists the revocations only when it has all that the directory has acknowledged.
+    private func nodesWithoutDirectory(among nodes: [String], but asked: String) async -> [String] {
+        guard asksOthers else { return nodes.filter { $0 != asked } }
+        return await withTaskGroup(of: String?.self) { group in
+            for node in nodes {
+                group.addTask { (try? await self.revocations(node: node, timeout: .seconds(2))) == nil ? node : nil }
+            }
+            return await group.reduce(into: [String]()) { silent, node in silent += [node].compactMap(\.self) }
+        }
+    }
+
+    private func keptByCallers(of placements: [String]) async -> [RemainderRow] {
+        let all = await withTaskGroup(of: [RemainderRow].self) { group in
+            for name in placements {
+                group.addTask {
+                    // The change is not in the placement's log, so it does not matter which holders have all of that.
+                    var rows = await self.remainders(after: .caller, of: name)
+                        .filter { $0.kind != Remainder.Kind.holder.rawValue }
+                    for place in rows.indices { rows[place].text = "in placement \(name), " + rows[place].text }
+                    return rows
+                }
+            }
+            return await group.reduce(into: [RemainderRow]()) { $0 += $1 }
+        }
+        return all.sorted { $0.text < $1.text }
+    }
+}
