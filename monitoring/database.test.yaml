@@ -47,6 +47,17 @@ tests:
         exp_samples: [{labels: '{}', value: 1}]
   - interval: 1m
     input_series:
+      - series: 'claviger_database_missing_rights{instance="a"}'
+        values: '0x40 2x4 0x13 1x90'
+    promql_expr_test:
+      - expr: count_over_time(ALERTS{alertname="ClavigerDatabaseRightsMissing",alertstate="firing"}[1h])
+        eval_time: 59m
+        exp_samples: []
+      - expr: count(ALERTS{alertname="ClavigerDatabaseRightsMissing",alertstate="firing"})
+        eval_time: 2h
+        exp_samples: [{labels: '{}', value: 1}]
+  - interval: 1m
+    input_series:
       - series: 'claviger_database_failing_rotations{instance="a"}'
         values: '0x40 1x4 0x13 1x90'
     promql_expr_test:

@@ -30,6 +30,15 @@ groups:
           reason: A role is missing, the administrator lacks a right, or a long transaction uses an account's table.
           action: Read the program's log, which has the account and the database's message.
 
+      - alert: ClavigerDatabaseRightsMissing
+        expr: claviger_database_missing_rights > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "The administrator of claviger-database on {{ $labels.instance }} lacks {{ $value }} grants"
+          reason: A lease, a revocation or a rotation is going to fail.
+          action: Run the statements that the program's log has under remedy.
+
       - alert: ClavigerDatabaseNotSwept
         expr: time() - claviger_database_sweep_timestamp_seconds > 600
         for: 5m

@@ -18,6 +18,10 @@ final class MariaDBSession: DatabaseSession {
         }
     }
 
+    func missingRights(among needed: NeededRights) throws(DatabaseError) -> [MissingRight] {
+        try MariaDBRights(connection).missing(among: needed, accountHost: accountHost)
+    }
+
     // MARK: - The lock
 
     func lock(_ name: String) throws(DatabaseError) -> Bool {
@@ -66,6 +70,15 @@ final class MariaDBSession: DatabaseSession {
             """)
     }
 
+    func usersOfSessions(withPrefix prefix: String) throws(DatabaseError) -> [String] {
+        let text = try connection.literal(prefix)
+        return try connection.run(
+            "SELECT DISTINCT USER FROM information_schema.PROCESSLIST WHERE LEFT(USER, CHAR_LENGTH(\(text))) = \(text)")
+    }
+
+    /// MariaDB's rights hold for all accounts alike.
+    func retainControl(of accounts: AccountNames) throws(DatabaseError) {}
+
     func ends(ofAccountsWithPrefix prefix: String) throws(DatabaseError) -> [String: Int64] { [:] }
 
     /// The statements are no transaction, but nobody has the password until all have succeeded.
@@ -110,35 +123,49 @@ final class MariaDBSession: DatabaseSession {
     // MARK: - Removal
 
     func lockOut(_ account: String) throws(DatabaseError) {
-        // A backup's global read lock holds up the lockout, but not the end of sessions.
-        _ = try signalSessions(of: account)
-        // The wait for that lock does not go by `lock_wait_timeout`.
-        let limit = "SET STATEMENT max_statement_time = \(SessionLimits.lockWaitSeconds) FOR"
-        for name in try fullNames(of: account) { try connection.run("\(limit) ALTER USER \(name) ACCOUNT LOCK") }
-        _ = try signalSessions(of: account)
+        try RemovalSteps.tryAll { steps throws(DatabaseError) in
+            try steps.attempt(change(account) { "ALTER USER \($0) ACCOUNT LOCK" })
+            try steps.attempt(signalSessions(of: account))
+        }
     }
 
     /// Tables have no owner in MariaDB, so there is nothing to inherit.
     func drop(_ account: String) throws(DatabaseError) {
-        // Sessions outlive their account, and a sweep would no longer find them.
-        try endSessions(of: account)
-        for name in try fullNames(of: account) { try connection.run("DROP USER IF EXISTS \(name)") }
-        // A login that was under way at the lockout shows only now.
-        try endSessions(of: account)
+        try RemovalSteps.tryAll { steps throws(DatabaseError) in
+            try steps.attempt(change(account) { "DROP USER IF EXISTS \($0)" })
+            // Sessions outlive their account, and a login that was under way at the lockout shows only now.
+            try steps.attempt(endSessions(of: account))
+        }
+    }
+
+    /// Runs a statement for the user's account at each host.
+    private func change(_ user: String, by statement: (String) -> String) throws(DatabaseError) {
+        // The wait for a backup's global read lock does not go by `lock_wait_timeout`.
+        let limit = "SET STATEMENT max_statement_time = \(SessionLimits.lockWaitSeconds) FOR"
+        try RemovalSteps.tryAll { steps throws(DatabaseError) in
+            for name in try fullNames(of: user) { try steps.attempt(connection.run("\(limit) \(statement(name))")) }
+        }
     }
 
     /// Returns whether the user had a session.
     private func signalSessions(of user: String) throws(DatabaseError) -> Bool {
         let sessions = try connection.run(
             "SELECT ID FROM information_schema.PROCESSLIST WHERE BINARY USER = \(connection.literal(user))")
-        for number in sessions.compactMap({ UInt64($0) }) {
-            do {
-                try connection.run("KILL CONNECTION \(number)")
-            } catch {
-                guard connection.errorNumber == ER_NO_SUCH_THREAD else { throw error }
-            }
+        try RemovalSteps.tryAll { steps throws(DatabaseError) in
+            for number in sessions.compactMap({ UInt64($0) }) { try steps.attempt(signalSession(number)) }
         }
         return !sessions.isEmpty
+    }
+
+    private func signalSession(_ number: UInt64) throws(DatabaseError) {
+        do {
+            try connection.run("KILL CONNECTION \(number)")
+        } catch {
+            if connection.errorNumber == ER_KILL_DENIED_ERROR {
+                throw DatabaseError(.refused, "a session stays open, because the administrator lacks CONNECTION ADMIN")
+            }
+            guard connection.errorNumber == ER_NO_SUCH_THREAD else { throw error }
+        }
     }
 
     private func endSessions(of user: String) throws(DatabaseError) {

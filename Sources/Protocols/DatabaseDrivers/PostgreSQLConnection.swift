@@ -46,6 +46,9 @@ final class PostgreSQLConnection {
     /// Whether the server has asked for the password.
     var usedPassword: Bool { PQconnectionUsedPassword(handle) == 1 }
 
+    /// From version 16 on, CREATEROLE gives power only over the roles that one has WITH ADMIN OPTION.
+    var requiresAdminOption: Bool { PQserverVersion(handle) >= 160_000 }
+
     /// Runs statements as one transaction, and returns the first column of the last one's rows.
     @discardableResult
     func run(_ statements: String) throws(DatabaseError) -> [String] {

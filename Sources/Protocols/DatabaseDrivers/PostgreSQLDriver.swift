@@ -17,8 +17,11 @@ package struct PostgreSQLDriver: DatabaseDriver {
             FROM pg_roles WHERE rolname = current_user
             """)
         guard isCapable == ["t"] else {
+            let name = try connection.identifier(server.user)
             throw DatabaseError(
-                .disconnected, "'\(server.user)' requires CREATEROLE and the role pg_signal_backend; grant both")
+                .disconnected,
+                "'\(server.user)' requires CREATEROLE and the role pg_signal_backend; grant both: "
+                    + "ALTER ROLE \(name) CREATEROLE INHERIT; GRANT pg_signal_backend TO \(name)")
         }
         return session
     }

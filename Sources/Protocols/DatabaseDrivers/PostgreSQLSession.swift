@@ -20,6 +20,10 @@ final class PostgreSQLSession: DatabaseSession {
         }
     }
 
+    func missingRights(among needed: NeededRights) throws(DatabaseError) -> [MissingRight] {
+        try PostgreSQLRights(connection).missing(among: needed)
+    }
+
     // MARK: - The lock
 
     func lock(_ name: String) throws(DatabaseError) -> Bool {
@@ -62,6 +66,13 @@ final class PostgreSQLSession: DatabaseSession {
 
     func accounts(withPrefix prefix: String) throws(DatabaseError) -> [String] { try roles(withPrefix: prefix) }
 
+    /// PostgreSQL forgets the name of a dropped role.
+    func usersOfSessions(withPrefix prefix: String) throws(DatabaseError) -> [String] { [] }
+
+    func retainControl(of accounts: AccountNames) throws(DatabaseError) {
+        try PostgreSQLRights(connection).retainControl(of: accounts)
+    }
+
     func ends(ofAccountsWithPrefix prefix: String) throws(DatabaseError) -> [String: Int64] {
         // An account without an end gets zero, which is the end of no lease.
         let rows = try connection.run(
@@ -87,6 +98,8 @@ final class PostgreSQLSession: DatabaseSession {
         // An account may outlive its lease and its role in the file, so it names its heir itself.
         statements.append("COMMENT ON ROLE \(name) IS \(try connection.literal(account.memberOf.first ?? ""))")
         try connection.run(statements.joined(separator: "; "))
+        // The account works without this. The next sweep repeats it, and reports a failure.
+        try? PostgreSQLRights(connection).retainControl(ofNew: account.name)
     }
 
     func renew(_ account: String, validUntil: Int64) throws(DatabaseError) -> Bool {
@@ -117,19 +130,27 @@ final class PostgreSQLSession: DatabaseSession {
 
     func lockOut(_ account: String) throws(DatabaseError) {
         guard let number = try number(of: account) else { return }
-        // A session that is changing its own password holds the role's row, so sessions end before and after.
-        _ = try signalSessions(of: number)
-        try connection.run("ALTER ROLE \(connection.identifier(account)) NOLOGIN PASSWORD NULL")
-        _ = try signalSessions(of: number)
+        let lock = "ALTER ROLE \(try connection.identifier(account)) NOLOGIN PASSWORD NULL"
+        let isLocked = (try? connection.run(lock)) != nil
+        try RemovalSteps.tryAll { steps throws(DatabaseError) in
+            try steps.attempt(signalSessions(of: number))
+            guard !isLocked else { return }
+            // A session that was changing its own password has held the role's row.
+            try steps.attempt(connection.run(lock))
+            try steps.attempt(signalSessions(of: number))
+        }
     }
 
     func drop(_ account: String) throws(DatabaseError) {
         guard let number = try number(of: account) else { return try endSessionsOfDroppedRoles() }
-        try endSessions(of: number)
-        try handOver(from: account, number: number)
-        try connection.run("DROP ROLE \(connection.identifier(account))")
-        // A login that was under way at the lockout shows only now.
-        try endSessions(of: number)
+        try RemovalSteps.tryAll { steps throws(DatabaseError) in
+            try steps.attempt(endSessions(of: number))
+            try steps.attempt(handOver(from: account, number: number))
+            // PostgreSQL refuses this while the role owns anything, so a failed handover loses nothing.
+            try steps.attempt(connection.run("DROP ROLE \(connection.identifier(account))"))
+            // A login that was under way at the lockout shows only now.
+            try steps.attempt(endSessions(of: number))
+        }
     }
 
     /// Returns whether the role had a session.
@@ -162,17 +183,23 @@ final class PostgreSQLSession: DatabaseSession {
         guard !databases.isEmpty else { return }
         let heir = try heir(of: number)
         // An administrator who is no superuser acts for the account only as its member.
-        try connection.run("GRANT \(connection.identifier(account)) TO CURRENT_USER")
-        for name in databases {
-            do throws(DatabaseError) {
-                let place = name == database ? connection : try driver.administer(name)
-                let owner = try place.identifier(account)
-                try place.run("REASSIGN OWNED BY \(owner) TO \(place.identifier(heir)); DROP OWNED BY \(owner)")
-            } catch {
-                guard name != database else { throw error }
-                // The session with the lock has survived the failure of another one.
-                throw DatabaseError(.refused, "in the database '\(name)': \(error)")
-            }
+        let options = connection.requiresAdminOption ? " WITH INHERIT TRUE, SET TRUE" : ""
+        try RemovalSteps.tryAll { steps throws(DatabaseError) in
+            try steps.attempt(connection.run("GRANT \(connection.identifier(account)) TO CURRENT_USER\(options)"))
+            for name in databases { try steps.attempt(handOver(from: account, to: heir, in: name)) }
+        }
+    }
+
+    /// One transaction does both, because `DROP OWNED` alone would drop the account's tables.
+    private func handOver(from account: String, to heir: String, in name: String) throws(DatabaseError) {
+        do throws(DatabaseError) {
+            let place = name == database ? connection : try driver.administer(name)
+            let owner = try place.identifier(account)
+            try place.run("REASSIGN OWNED BY \(owner) TO \(place.identifier(heir)); DROP OWNED BY \(owner)")
+        } catch {
+            guard name != database else { throw error }
+            // The session with the lock has survived the failure of another one.
+            throw DatabaseError(.refused, "in the database '\(name)': \(error)")
         }
     }
 

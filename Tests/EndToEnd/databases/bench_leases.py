@@ -14,7 +14,7 @@ from datetime import datetime
 from pathlib import Path
 
 from aws_site import three_nodes
-from database_servers import ENGINES
+from database_servers import MariaDB, PostgreSQL
 from database_site import Account, Shop
 from vault_logins import child_of
 from vault_site import Caller, VaultSite
@@ -101,7 +101,7 @@ def main() -> int:
         federation.up(three_nodes(Path(folder)))
         site = VaultSite(federation)
         say(f"{version}\n{'':<30}{'median, s':>12}{'worst, s':>12}")
-        for engine in ENGINES:
+        for engine in (PostgreSQL, MariaDB):
             with engine() as database, Shop(site, database) as shop:
                 shop.program().start()
                 add_leases(shop, options.other_leases)

@@ -1,4 +1,4 @@
-"""Debian's PostgreSQL and MariaDB on 127.0.0.1, prepared as the guide says."""
+"""Debian's PostgreSQL and MariaDB, and the newest PostgreSQL, on 127.0.0.1, prepared as the guide says."""
 
 import contextlib
 import os
@@ -21,10 +21,12 @@ from local_federation import ROOT, Ports, Result, RunError, Server, wait_for
 from local_federation.commands import run_command
 
 UNPACKED = ROOT / ".build/databases"
+NEWEST = ROOT / ".build/postgresql"
 GUIDE = "databases.md"
 
 needs_databases = pytest.mark.skipif(
-    not (UNPACKED / "installed").exists(), reason="SKIPPED: PostgreSQL and MariaDB are missing; run make deps-databases"
+    not all((folder / "installed").exists() for folder in (UNPACKED, NEWEST)),
+    reason="SKIPPED: PostgreSQL and MariaDB are missing; run make deps-databases",
 )
 
 
@@ -154,17 +156,44 @@ class PostgreSQL(Database):
     _PSQL = (str(UNPACKED / "usr/lib/postgresql/15/bin/psql"), "-XqAt", "--set=ON_ERROR_STOP=1")
 
     def initialize(self) -> None:
-        # The server refuses to run as root, and another user may not reach the checkout.
+        self._programs = self.copy_programs(self.folder)
+        self._prepare()
+        self._configure()
+
+    def upgrade(self) -> None:
+        """Moves the data to the newest version with pg_upgrade, and starts that."""
+        self.server.send_signal(signal.SIGINT)
+        wait_for("PostgreSQL has shut down", lambda: not (self.folder / "data/postmaster.pid").exists())
+        self.server.kill()
+        earlier = self._programs
+        (self.folder / "data").rename(self.folder / "earlier")
+        self._programs = NewestPostgreSQL.copy_programs(self.folder)
+        self._prepare()
+        places = [f"--old-bindir={earlier}", "--old-datadir=earlier", "--new-datadir=data"]
+        ports = [f"--old-port={self._ports.reserve()}", f"--new-port={self._ports.reserve()}"]
+        self.run(
+            *self._as_user, str(self._programs / "pg_upgrade"), *places, *ports, "--username=postgres", "--no-sync"
+        )
+        self._configure()
+        self.start()
+
+    @staticmethod
+    def copy_programs(folder: Path) -> Path:
+        """The server refuses to run as root, and another user may not reach the checkout."""
         for part in ("usr/lib/postgresql", "usr/share/postgresql"):
-            shutil.copytree(UNPACKED / part, self.folder / part, ignore=shutil.ignore_patterns("bitcode", "man"))
-        as_user = []
+            shutil.copytree(UNPACKED / part, folder / part, ignore=shutil.ignore_patterns("bitcode", "man"))
+        return folder / "usr/lib/postgresql/15/bin"
+
+    def _prepare(self) -> None:
+        self._as_user = []
         if os.getuid() == 0:
             nobody = pwd.getpwnam("nobody")
             self.run("chown", "-R", str(nobody.pw_uid), str(self.folder))
-            as_user = ["setpriv", f"--reuid={nobody.pw_uid}", f"--regid={nobody.pw_gid}", "--clear-groups"]
-        programs = self.folder / "usr/lib/postgresql/15/bin"
+            self._as_user = ["setpriv", f"--reuid={nobody.pw_uid}", f"--regid={nobody.pw_gid}", "--clear-groups"]
         options = ["--username=postgres", "--auth-local=trust", "--auth-host=scram-sha-256", "--no-sync"]
-        self.run(*as_user, str(programs / "initdb"), *options, "data")
+        self.run(*self._as_user, str(self._programs / "initdb"), *options, "--data-checksums", "data")
+
+    def _configure(self) -> None:
         settings = {
             "listen_addresses": "127.0.0.1",
             "port": self.port,
@@ -178,7 +207,7 @@ class PostgreSQL(Database):
             "wal_writer_delay": "10s",
             "log_statement": "ddl",
         }
-        command = [*as_user, str(programs / "postgres"), "-D", "data"]
+        command = [*self._as_user, str(self._programs / "postgres"), "-D", "data"]
         command += [f"--{name}={value}" for name, value in settings.items()]
         self.server = Server(command, log=self.folder / "log", environment=self.environment)
 
@@ -230,6 +259,17 @@ class PostgreSQL(Database):
         return self.sql(f"SELECT pg_try_advisory_lock(hashtextextended('leases {prefix}', 0));") == ["f"]
 
 
+class NewestPostgreSQL(PostgreSQL):
+    """From version 16 on, an administrator needs the ADMIN OPTION of each role that it changes."""
+
+    @staticmethod
+    def copy_programs(folder: Path) -> Path:
+        unused = shutil.ignore_patterns("*.a", "bitcode", "doc", "man")
+        for part in ("bin", "lib", "share"):
+            shutil.copytree(NEWEST / part, folder / "newest" / part, symlinks=True, ignore=unused)
+        return folder / "newest/bin"
+
+
 class MariaDB(Database):
     engine = "mariadb"
     heading = "MariaDB"
@@ -277,4 +317,5 @@ class MariaDB(Database):
         return self.sql(f"SELECT IS_FREE_LOCK(SHA2('leases {prefix}', 256));") == ["0"]
 
 
-ENGINES = [PostgreSQL, MariaDB]
+POSTGRESQLS = [PostgreSQL, NewestPostgreSQL]
+ENGINES = [*POSTGRESQLS, MariaDB]

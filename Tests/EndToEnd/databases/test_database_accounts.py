@@ -6,7 +6,7 @@ import threading
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
-from database_servers import ENGINES, needs_databases
+from database_servers import ENGINES, POSTGRESQLS, MariaDB, needs_databases
 from database_site import Account, Shop, role
 from vault_logins import child_of
 
@@ -128,7 +128,7 @@ def test_what_an_account_has_made_outlives_it(shop, database):
         assert owners == ["shop_writer"]
 
 
-@pytest.mark.parametrize("database", ENGINES[:1], indirect=True)
+@pytest.mark.parametrize("database", POSTGRESQLS, indirect=True)
 def test_the_tables_of_an_account_without_a_lease_go_to_its_first_role(shop, database):
     both = {**role("both"), "memberOf": ["shop_writer", "shop_reader"]}
     program = shop.program(roles=[role("reader"), both]).start()
@@ -141,7 +141,7 @@ def test_the_tables_of_an_account_without_a_lease_go_to_its_first_role(shop, dat
     assert database.sql("SELECT tableowner FROM pg_tables WHERE tablename = 'inherited';") == ["shop_writer"]
 
 
-@pytest.mark.parametrize("database", ENGINES[1:], indirect=True)
+@pytest.mark.parametrize("database", [MariaDB], indirect=True)
 def test_a_server_that_becomes_a_replica_is_left_alone_until_it_is_the_primary_again(shop, database):
     program = shop.program().start()
     database.sql("SET GLOBAL read_only = ON;")
@@ -154,7 +154,7 @@ def test_a_server_that_becomes_a_replica_is_left_alone_until_it_is_the_primary_a
     assert shop.works(shop.lease())
 
 
-@pytest.mark.parametrize("database", ENGINES[:1], indirect=True)
+@pytest.mark.parametrize("database", POSTGRESQLS, indirect=True)
 def test_a_removal_that_waits_for_a_table_locks_the_account_out_and_delays_no_other(shop, database):
     program = shop.program().start()
     owner, user = shop.lease("writer"), shop.lease("writer")
@@ -179,7 +179,7 @@ def test_a_session_ends_although_somebody_has_dropped_its_account(shop, database
         assert shop.is_gone(account)
 
 
-@pytest.mark.parametrize("database", ENGINES[1:], indirect=True)
+@pytest.mark.parametrize("database", [MariaDB], indirect=True)
 def test_sessions_end_while_a_backup_holds_up_the_removal(shop, database):
     shop.program().start()
     account = shop.lease()
@@ -274,7 +274,7 @@ def test_names_in_the_database_with_quotes_and_semicolons_stay_names(shop, datab
     assert shop.is_gone(account) and {name, *rotation["accounts"]} <= database.accounts()
 
 
-@pytest.mark.parametrize("database", ENGINES[:1], indirect=True)
+@pytest.mark.parametrize("database", POSTGRESQLS[:1], indirect=True)
 def test_names_in_the_federation_with_quotes_and_semicolons_are_refused(shop, database):
     before = database.accounts()
     for place, changes in [
@@ -292,7 +292,7 @@ def test_names_in_the_federation_with_quotes_and_semicolons_are_refused(shop, da
     assert database.accounts() == before
 
 
-@pytest.mark.parametrize("database", ENGINES[:1], indirect=True)
+@pytest.mark.parametrize("database", POSTGRESQLS[:1], indirect=True)
 def test_errors_about_the_file_repeat_no_password_from_a_wrong_field(shop):
     for changes in ({"passwordFile": "correct-horse"}, {"host": "postgres://claviger:correct-horse@127.0.0.1/shop"}):
         result = shop.program(server={**shop.settings["server"], **changes}).run(check=False)

@@ -3,7 +3,7 @@
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
-from database_servers import ENGINES, needs_databases
+from database_servers import ENGINES, MariaDB, needs_databases
 from database_site import SECRET, Shop
 
 from local_federation import wait_for
@@ -120,7 +120,7 @@ def test_of_two_operators_who_rotate_at_once_only_one_does(shop):
     assert shop.accepts(shop.await_version(1))
 
 
-@pytest.mark.parametrize("database", ENGINES[1:], indirect=True)
+@pytest.mark.parametrize("database", [MariaDB], indirect=True)
 def test_a_rotation_refuses_a_user_that_would_keep_its_password_at_another_host(shop, database):
     rotation = shop.rotation("30d")
     database.sql(f"CREATE USER {rotation['accounts'][0]}@elsewhere IDENTIFIED BY 'old';")

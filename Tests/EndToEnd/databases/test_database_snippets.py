@@ -3,7 +3,8 @@
 import json
 import re
 
-from database_servers import GUIDE, PostgreSQL, needs_databases
+import pytest
+from database_servers import GUIDE, POSTGRESQLS, PostgreSQL, needs_databases
 from database_site import Shop
 from guide_snippets import snippets, substituted
 
@@ -12,12 +13,13 @@ from local_federation import ROOT, Server, wait_for
 pytestmark = needs_databases
 
 
-def test_a_reader_of_the_guide_leases_accounts_and_rotates_a_password(own_vault_site):
+@pytest.mark.parametrize("engine", POSTGRESQLS)
+def test_a_reader_of_the_guide_leases_accounts_and_rotates_a_password(own_vault_site, engine):
     site = own_vault_site
     user = site.caller("eu/acme", "shop")
     variables = {name: value for name, value in user.variables().items() if not name.startswith("BAO_")}
     log = site.folder / "guide.log"
-    with PostgreSQL() as database:
+    with engine() as database:
         rights, start = snippets(GUIDE, "Start the program")
         start = substituted(start, {"127.0.0.1:7201": site.federation.endpoints()["eu-west"], "5432": database.port})
         *configuration, command = start.splitlines()
@@ -55,5 +57,5 @@ def test_the_alert_rules_name_only_metrics_that_the_program_exports(vault_site):
         wait_for("the program has swept", lambda: program.metric("sweep_timestamp_seconds") > 0)
         exported = program.get("/metrics")[1]
     named = set(re.findall(r"claviger_\w+", (ROOT / "monitoring/database.yaml").read_text()))
-    assert len(named) == 5 and named <= set(re.findall(r"^(\w+)[ {]", exported, re.MULTILINE))
+    assert len(named) == 6 and named <= set(re.findall(r"^(\w+)[ {]", exported, re.MULTILINE))
     assert shop.caller.tenant not in exported

@@ -36,6 +36,8 @@ final class World: Sendable {
         var accounts: [String: String] = [:]
         var ends: [String: Int64] = [:]
         var roles: [String] = []
+        var usersOfSessions: [String] = []
+        var missingRights: [MissingRight] = []
         var isLockTaken = false
         var isReplica = false
         var prefix = accountPrefix
@@ -139,6 +141,8 @@ private final class FakeSession: DatabaseSession {
         if world.state.isReplica { throw DatabaseError(.disconnected, "a replica") }
     }
 
+    func missingRights(among needed: NeededRights) throws(DatabaseError) -> [MissingRight] { world.state.missingRights }
+
     func lock(_ name: String) throws(DatabaseError) -> Bool {
         try world.callDatabase("lock")
         return !world.state.isLockTaken
@@ -155,6 +159,10 @@ private final class FakeSession: DatabaseSession {
         try world.callDatabase("list accounts")
         return world.state.accounts.keys.sorted()
     }
+
+    func usersOfSessions(withPrefix prefix: String) throws(DatabaseError) -> [String] { world.state.usersOfSessions }
+
+    func retainControl(of accounts: AccountNames) throws(DatabaseError) {}
 
     func ends(ofAccountsWithPrefix prefix: String) throws(DatabaseError) -> [String: Int64] { world.state.ends }
 

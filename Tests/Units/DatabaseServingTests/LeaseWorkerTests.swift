@@ -122,9 +122,36 @@ import Testing
     }
 
     @Test("A removal that fails is not confirmed, and holds up no other") func failedRemoval() async throws {
-        world.state.databaseFaults = ["lock out one": .refused, "drop two": .busy]
+        world.state.databaseFaults = ["lock out one": .refused, "drop one": .refused, "drop two": .busy]
         let calls = try await calls(for: [work(.remove, "one"), work(.remove, "two"), work(.remove, "three")])
-        #expect(calls.suffix(3) == ["drop two", "drop three", "confirm three"])
+        #expect(calls.suffix(4) == ["drop two", "drop three", "drop one", "confirm three"])
+    }
+
+    @Test("An account whose lockout has failed is dropped all the same") func failedLockout() async throws {
+        world.state.databaseFaults = ["lock out one": .refused]
+        let calls = try await calls(for: [work(.remove, "one")])
+        #expect(calls == ["lock out one", "drop one", "confirm one"])
+    }
+
+    @Test("A sweep ends the sessions that have outlived an account without a lease") func lingeringSessions() async {
+        world.state.usersOfSessions = [accountPrefix + "dropped", accountPrefix + "changing", "root"]
+        world.state.leases.changingAccounts = [accountPrefix + "changing"]
+        let calls = await round()
+        #expect(calls.suffix(4) == ["list accounts", "lock out dropped", "drop dropped", "unlock"])
+    }
+
+    @Test("A missing right stops no work, and the next check has a new session") func missingRight() async {
+        let worker = LeaseWorker(
+            roles: roles, driver: world, source: world, monitor: quietMonitor(), sweepInterval: .zero)
+        world.state.missingRights = [MissingRight(to: "end sessions", remedy: "GRANT")]
+        world.state.work = [[work(.create, "new")]]
+        _ = await worker.runRound()
+        #expect(world.takeCalls().contains("confirm new"))
+        world.state.missingRights = []
+        _ = await worker.runRound()
+        #expect(world.takeCalls().first == "disconnect")
+        _ = await worker.runRound()
+        #expect(!world.takeCalls().contains("disconnect"))
     }
 
     @Test("When its time is up, the rest of a list waits") func timeForList() async throws {
@@ -136,11 +163,11 @@ import Testing
     }
 
     @Test("A step that has failed comes after the others, and failed steps take turns") func turns() async throws {
-        world.state.databaseFaults = ["renew one": .busy, "renew two": .busy, "lock out three": .busy]
+        world.state.databaseFaults = ["renew one": .busy, "renew two": .busy, "drop three": .busy]
         let list = [work(.renew, "one"), work(.renew, "two"), work(.remove, "three"), work(.remove, "four")]
         var steps = newSteps(timeForList: .zero)
         let first = try await calls(for: list, of: &steps)
-        #expect(first == ["renew one", "lock out three"])
+        #expect(first == ["renew one", "lock out three", "drop three"])
         let second = try await calls(for: list, of: &steps)
         #expect(second == ["renew two", "lock out four", "drop four", "confirm four"])
         let third = try await calls(for: Array(list.prefix(2)), of: &steps)

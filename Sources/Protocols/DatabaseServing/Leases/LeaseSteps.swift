@@ -14,6 +14,8 @@ package struct LeaseSteps {
     private let timeForList: Duration
     private var failedLeases = Backoff()
     private var failedOrphans = Backoff()
+    /// Their accounts may be dropped while sessions are left, so the list of accounts no longer has them.
+    private var unfinishedOrphans: Set<String> = []
 
     package init(
         roles: [LeasedRole], source: any LeaseSource, monitor: ServingMonitor, timeForList: Duration = .seconds(1)
@@ -53,7 +55,8 @@ package struct LeaseSteps {
     /// the others. Returns false if some accounts have not had their turn.
     package mutating func sweep(on session: any DatabaseSession, names: AccountNames) async throws -> Bool {
         // A lease is committed before its account is made, so the later list has the lease of every listed account.
-        let accounts = try session.accounts(withPrefix: names.prefix).filter(names.contains)
+        let found = try session.accounts(withPrefix: names.prefix) + session.usersOfSessions(withPrefix: names.prefix)
+        let accounts = unfinishedOrphans.union(found).filter(names.contains).sorted()
         let leases = try await source.leasedAccounts()
         guard leases.accountPrefix == names.prefix else {
             throw ClientError(.internalError, "the list of leases is for another prefix than the registration")
@@ -67,8 +70,15 @@ package struct LeaseSteps {
         var backoff = failedOrphans
         defer { failedOrphans = backoff }
         let removed = try remove(backoff.ordered(orphans, by: \.retryKey), as: .sweep, on: session, backoff: &backoff)
+        unfinishedOrphans = unfinishedOrphans.union(orphans.map(\.account)).subtracting(removed)
         let handled = removed.union(backoff.waiting(at: started))
         guard orphans.allSatisfy({ handled.contains($0.account) }) else { return false }
+        do throws(DatabaseError) {
+            try session.retainControl(of: names)
+        } catch {
+            guard error.kind != .disconnected else { throw error }
+            monitor.noteFailedPrecaution(error)
+        }
         return try correctEnds(to: leases, on: session, names: names)
     }
 
@@ -154,41 +164,42 @@ package struct LeaseSteps {
         let retryKey: String
     }
 
-    /// Returns the accounts that are gone. All are locked out first, because a drop may wait for a table.
+    /// Returns the accounts that are gone. All are locked out first, because a drop may wait for a table. An account
+    /// whose lockout has failed is dropped all the same, after the others.
     private func remove(
         _ removals: [Removal], as step: ServingMonitor.Step, on session: any DatabaseSession, backoff: inout Backoff
     ) throws(DatabaseError) -> Set<String> {
-        let lockedOut = try attempt(removals, as: step, backoff: &backoff) { removal throws(DatabaseError) in
-            try session.lockOut(removal.account)
-        }
-        let dropped = try attempt(lockedOut, as: step, backoff: &backoff) { removal throws(DatabaseError) in
-            try session.drop(removal.account)
-        }
-        for removal in dropped {
+        var failed: Set<String> = []
+        defer { for key in failed.sorted() { backoff.noteFailure(of: key, at: .now) } }
+        let lockouts = try attempt(removals, as: step, failed: &failed, session.lockOut)
+        let dropped = try attempt(lockouts.succeeded + lockouts.failed, as: step, failed: &failed, session.drop)
+        for removal in dropped.succeeded {
+            failed.remove(removal.retryKey)
             backoff.noteSuccess(of: removal.retryKey)
             monitor.noteSuccess(of: step, account: removal.account)
         }
-        return Set(dropped.map(\.account))
+        return Set(dropped.succeeded.map(\.account))
     }
 
-    /// Returns the removals for which `action` has succeeded before the time was up.
+    /// Returns the removals that have had their turn before the time was up. `failed` collects keys for retries.
     private func attempt(
-        _ removals: [Removal], as step: ServingMonitor.Step, backoff: inout Backoff,
-        _ action: (Removal) throws(DatabaseError) -> Void
-    ) throws(DatabaseError) -> [Removal] {
-        var succeeded: [Removal] = []
+        _ removals: [Removal], as step: ServingMonitor.Step, failed: inout Set<String>,
+        _ action: (String) throws(DatabaseError) -> Void
+    ) throws(DatabaseError) -> (succeeded: [Removal], failed: [Removal]) {
+        var turns: (succeeded: [Removal], failed: [Removal]) = ([], [])
         let end = ContinuousClock.now + timeForList
         for removal in removals {
             do throws(DatabaseError) {
-                try action(removal)
-                succeeded.append(removal)
+                try action(removal.account)
+                turns.succeeded.append(removal)
             } catch {
-                backoff.noteFailure(of: removal.retryKey, at: .now)
+                turns.failed.append(removal)
+                failed.insert(removal.retryKey)
                 guard error.kind != .disconnected else { throw error }
                 monitor.noteFailure(of: step, account: removal.account, error)
             }
             if ContinuousClock.now >= end { break }
         }
-        return succeeded
+        return turns
     }
 }

@@ -14,21 +14,26 @@ package actor LeaseWorker {
     private let source: any LeaseSource
     private let monitor: ServingMonitor
     private let sweepInterval: Duration
+    private let roles: [LeasedRole]
+    private let rotations: [RotationRule]
     private var steps: LeaseSteps
     private var session: (any DatabaseSession)?
     /// Nil until the database is registered.
     private var names: AccountNames?
     /// When the registration had last changed, as this program knows.
     private var registeredAt: Int64?
+    private var lacksRights = false
     private var nextSweep = ContinuousClock.now
 
     package nonisolated var unownedExecutor: UnownedSerialExecutor { executor.asUnownedSerialExecutor() }
 
-    /// Only tests have another interval between sweeps.
+    /// It only checks the rights for `rotations`. Only tests have another interval between sweeps.
     package init(
-        roles: [LeasedRole], driver: any DatabaseDriver, source: any LeaseSource, monitor: ServingMonitor,
-        sweepInterval: Duration = .seconds(60)
+        roles: [LeasedRole], rotations: [RotationRule] = [], driver: any DatabaseDriver, source: any LeaseSource,
+        monitor: ServingMonitor, sweepInterval: Duration = .seconds(60)
     ) {
+        self.roles = roles
+        self.rotations = rotations
         self.sweepInterval = sweepInterval
         self.driver = driver
         self.source = source
@@ -65,14 +70,20 @@ package actor LeaseWorker {
     }
 
     private func serve() async throws {
+        let isSweepDue = nextSweep <= .now
+        // MariaDB gives a new global right only to new sessions.
+        if isSweepDue, lacksRights { session = nil }
         let session = try self.session ?? driver.connect()
         self.session = session
         try session.requirePrimary()
         monitor.noteContact(with: .database)
-        let isSweepDue = nextSweep <= .now
         // No sweep may judge by the accounts of another server, and a twin may have changed the roles.
         if isSweepDue { self.names = nil }
         let names = try await registeredNames(on: session)
+        if isSweepDue {
+            let needed = NeededRights(roles: roles, rotations: rotations, leasedAccounts: names)
+            lacksRights = try !monitor.checkRights(needed, on: session)
+        }
         // This answer only ends the wait. The work itself is read again under the lock.
         let waiting = try await source.work(
             wait: isSweepDue ? .zero : Self.waitForWork, skipping: steps.skippedLeases(at: .now))

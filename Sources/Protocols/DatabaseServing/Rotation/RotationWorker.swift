@@ -84,6 +84,9 @@ package actor RotationWorker {
         // The end of the session releases the lock.
         let session = try driver.connect()
         defer { withExtendedLifetime(session) {} }
+        if case .demand = occasion {
+            try monitor.checkRights(NeededRights(roles: [], rotations: [rule], leasedAccounts: nil), on: session)
+        }
         guard try session.lock("rotation \(rule.accounts.sorted().joined(separator: " "))") else { return nil }
         let stored = try await store.read(rule.pendingSecret)
         var steps = try RotationSteps(rule, stored: stored, on: session, driver: driver, store: store, monitor: monitor)

@@ -8,5 +8,6 @@ extension MetricName {
     static let databaseSweepTime = "claviger_database_sweep_timestamp_seconds"
     static let databaseRotations = "claviger_database_rotations_total"
     static let databaseFailingRotations = "claviger_database_failing_rotations"
+    static let databaseMissingRights = "claviger_database_missing_rights"
     static let databaseCertificateExpiry = "claviger_database_certificate_expiry_timestamp_seconds"
 }

@@ -21,6 +21,7 @@ package final class ServingMonitor: Sendable {
     private let sweepTime: Gauge
     private let rotations: Counter
     private let failingRotationCount: Gauge
+    private let missingRights: Gauge
     private let failingRotations = Mutex<Set<String>>([])
     private let throttle = Mutex(EventThrottle<String>())
 
@@ -36,6 +37,8 @@ package final class ServingMonitor: Sendable {
         rotations = registry.counter(MetricName.databaseRotations, help: "Passwords that this program has published.")
         failingRotationCount = registry.gauge(
             MetricName.databaseFailingRotations, help: "Rotations whose latest attempt or test has failed.")
+        missingRights = registry.gauge(
+            MetricName.databaseMissingRights, help: "Grants that the database's administrator still needs.")
         for peer in Peer.allCases { contact(with: peer).set(0) }
         for step in Step.allCases {
             count(of: step, result: "ok").add(0)
@@ -65,9 +68,32 @@ package final class ServingMonitor: Sendable {
     private func warn(_ message: String, _ error: (any Error)? = nil, metadata: Logger.Metadata = [:]) {
         var metadata = metadata
         if let error { metadata[LogKey.errorReason] = "\(error)" }
-        let event = "\(message) \(metadata["account"] ?? "") \(metadata["secret"] ?? "") \(String(describing: error))"
+        let event = ([message] + metadata.values.map(\.description).sorted()).joined(separator: " ")
         guard throttle.withLock({ $0.admits(event) }) else { return }
         logger.warning("\(message)", metadata: metadata)
+    }
+
+    // MARK: - Rights
+
+    /// Warns of each right that the administrator lacks. Returns whether it is known to have all.
+    @discardableResult
+    func checkRights(_ needed: NeededRights, on session: any DatabaseSession) throws(DatabaseError) -> Bool {
+        do {
+            let missing = try session.missingRights(among: needed)
+            missingRights.set(Int64(missing.count))
+            for right in missing {
+                warn("the administrator cannot \(right.task)", metadata: ["remedy": "\(right.remedy)"])
+            }
+            return missing.isEmpty
+        } catch {
+            guard error.kind != .disconnected else { throw error }
+            warn("cannot check the administrator's rights", error)
+            return false
+        }
+    }
+
+    func noteFailedPrecaution(_ error: DatabaseError) {
+        warn("cannot prepare the accounts for an upgrade of the server; the program keeps trying", error)
     }
 
     // MARK: - Leases

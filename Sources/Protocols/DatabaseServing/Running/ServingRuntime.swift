@@ -32,7 +32,9 @@ package struct ServingRuntime: Sendable {
         let monitor = ServingMonitor(registry: registry, logger: logger, onReady: onReady)
         let link = try await FederationLink(configuration)
         let port = try await openMetricsPort(registry: registry, monitor: monitor)
-        let leases = LeaseWorker(roles: configuration.roles, driver: driver, source: link, monitor: monitor)
+        let leases = LeaseWorker(
+            roles: configuration.roles, rotations: configuration.rotations, driver: driver, source: link,
+            monitor: monitor)
         let rotations = RotationWorker(driver: driver, store: link, monitor: monitor)
         let rules = configuration.rotations
         await withDiscardingTaskGroup { group in

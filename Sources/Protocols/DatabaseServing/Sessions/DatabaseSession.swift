@@ -2,7 +2,8 @@ package import DatabasePasswords
 
 /// Reaches one database server. Every call blocks its thread, for a limited time.
 package protocol DatabaseDriver: Sendable {
-    /// Logs in as the administrator. It refuses a replica, and an administrator who could not remove accounts.
+    /// Logs in as the administrator. It refuses a replica, and an administrator without the basic rights. The session's
+    /// `missingRights` tells of all others.
     func connect() throws(DatabaseError) -> any DatabaseSession
     /// Logs in and out as an application would. It throws `wrongPassword` only if the server has said so.
     func testLogin(of account: String, password: DatabasePassword) throws(DatabaseError)
@@ -13,6 +14,8 @@ package protocol DatabaseDriver: Sendable {
 package protocol DatabaseSession: AnyObject {
     /// A replica may lag, and its missing accounts would end their leases. MariaDB's sessions outlive a demotion.
     func requirePrimary() throws(DatabaseError)
+    /// Asks the catalog, and changes nothing.
+    func missingRights(among needed: NeededRights) throws(DatabaseError) -> [MissingRight]
     /// Returns false if another program has kept the lock for `SessionLimits.lockWaitSeconds`.
     func lock(_ name: String) throws(DatabaseError) -> Bool
     func unlock() throws(DatabaseError)
@@ -23,12 +26,17 @@ package protocol DatabaseSession: AnyObject {
     func createRole(_ name: String) throws(DatabaseError)
 
     func accounts(withPrefix prefix: String) throws(DatabaseError) -> [String]
+    /// The users of open sessions, as far as the server still knows their names after their accounts are dropped.
+    func usersOfSessions(withPrefix prefix: String) throws(DatabaseError) -> [String]
+    /// Takes the rights over these accounts that a later version of the server will require, and no longer give.
+    func retainControl(of accounts: AccountNames) throws(DatabaseError)
     /// When the server itself ends each of these accounts, in milliseconds since 1970. Empty if it ends none.
     func ends(ofAccountsWithPrefix prefix: String) throws(DatabaseError) -> [String: Int64]
     func create(_ account: NewAccount) throws(DatabaseError)
     /// Returns false if there is no such account. `validUntil` is in milliseconds since 1970.
     func renew(_ account: String, validUntil: Int64) throws(DatabaseError) -> Bool
-    /// Refuses further logins, and tells the account's sessions to end. It waits for no table.
+    /// Refuses further logins, and then tells the account's sessions to end. It waits for no table. Like `drop`, it
+    /// tries each of its steps before it throws.
     func lockOut(_ account: String) throws(DatabaseError)
     /// Returns once the account and its sessions are gone. What it owns goes to the first of its `memberOf`.
     func drop(_ account: String) throws(DatabaseError)
