@@ -25,7 +25,7 @@ struct PostgreSQLRights {
     init(_ connection: PostgreSQLConnection) { self.connection = connection }
 
     func missing(among needed: NeededRights) throws(DatabaseError) -> [MissingRight] {
-        let administrator = try connection.identifier(connection.run("SELECT current_user").first ?? "")
+        let administrator = try written("current_user")
         var missing: [MissingRight] = []
         for role in needed.roles {
             missing += try missingRights(over: role, to: .grant, of: administrator)
@@ -35,8 +35,8 @@ struct PostgreSQLRights {
             guard try holds("NOT has_database_privilege(oid, current_database(), 'CONNECT')", for: account) else {
                 continue
             }
-            let database = try connection.identifier(connection.run("SELECT current_database()").first ?? "")
-            let remedy = "GRANT CONNECT ON DATABASE \(database) TO \(try connection.identifier(account))"
+            let database = try written("current_database()")
+            let remedy = "GRANT CONNECT ON DATABASE \(database) TO \(try written(connection.literal(account)))"
             missing.append(MissingRight(to: "test a rotated password", remedy: remedy))
         }
         let maySignal = "SELECT has_function_privilege('pg_terminate_backend(int, bigint)', 'EXECUTE')"
@@ -47,7 +47,9 @@ struct PostgreSQLRights {
         guard connection.requiresAdminOption, let names = needed.leasedAccounts else { return missing }
         let lost = try roles(where: "\(hasPrefix(of: names)) AND \(Self.lacksAdminOption)").filter(names.contains)
         guard !lost.isEmpty else { return missing }
-        let remedy = "GRANT \(try list(lost.prefix(Self.namedAccounts))) TO \(administrator) WITH ADMIN OPTION"
+        // The names of leased accounts need no quotes.
+        let named = lost.prefix(Self.namedAccounts).joined(separator: ", ")
+        let remedy = "GRANT \(named) TO \(administrator) WITH ADMIN OPTION"
         return missing + [MissingRight(to: "renew, lock or drop \(lost.count) of the leased accounts", remedy: remedy)]
     }
 
@@ -65,17 +67,18 @@ struct PostgreSQLRights {
 
     private func grantToSelf(_ accounts: [String]) throws(DatabaseError) {
         guard !accounts.isEmpty else { return }
-        try connection.run("GRANT \(list(accounts.prefix(Self.accountsAtOnce))) TO CURRENT_USER WITH ADMIN OPTION")
+        let names = try accounts.prefix(Self.accountsAtOnce).map(connection.identifier).joined(separator: ", ")
+        try connection.run("GRANT \(names) TO CURRENT_USER WITH ADMIN OPTION")
     }
 
     private func missingRights(over role: String, to task: Use, of administrator: String)
         throws(DatabaseError) -> [MissingRight]
     {
-        let name = try connection.identifier(role)
+        let name = try written(connection.literal(role))
         guard try holds("true", for: role) else {
-            let isRole = task == .grant
-            let subject = isRole ? "a role" : "an account of a rotation"
-            return [MissingRight(to: "find \(subject)", remedy: "CREATE \(isRole ? "ROLE" : "USER") \(name)")]
+            let subject = task == .grant ? "a role" : "an account of a rotation"
+            let remedy = "CREATE \(task == .grant ? "ROLE" : "USER") \(name) ADMIN \(administrator)"
+            return [MissingRight(to: "find \(subject)", remedy: remedy)]
         }
         let isReserved =
             task == .rotate && !connection.requiresAdminOption ? "(rolsuper OR rolreplication)" : "rolsuper"
@@ -101,7 +104,8 @@ struct PostgreSQLRights {
         "starts_with(rolname, \(try connection.literal(names.prefix)))"
     }
 
-    private func list(_ roles: ArraySlice<String>) throws(DatabaseError) -> String {
-        try roles.map(connection.identifier).joined(separator: ", ")
+    /// The name that an expression yields, in quotes only if it needs them. The log would escape them.
+    private func written(_ expression: String) throws(DatabaseError) -> String {
+        try connection.run("SELECT quote_ident(\(expression))").first ?? ""
     }
 }

@@ -1,6 +1,6 @@
 """Administrators who lack a right, from the start or since an upgrade of the server."""
 
-import json
+import re
 
 import pytest
 from database_servers import ENGINES, GUIDE, MariaDB, NewestPostgreSQL, PostgreSQL, needs_databases
@@ -16,8 +16,7 @@ ADMINISTRATOR = "claviger@'127.0.0.1'"
 
 def remedies(program):
     """Returns the statements that the program's log asks for."""
-    lines = [json.loads(line) for line in program.log().splitlines() if "the administrator cannot" in line]
-    return sorted({line["remedy"] for line in lines})
+    return sorted(set(re.findall(r'the administrator cannot .* remedy="(.*)"', program.log())))
 
 
 @pytest.mark.parametrize("engine", ENGINES)
@@ -43,7 +42,7 @@ def test_the_administrator_of_the_guide_lacks_nothing(vault_site, engine):
         (
             NewestPostgreSQL,
             "REVOKE shop_reader, {0}, {1} FROM claviger;",
-            ["CREATE ROLE", 'GRANT "app_', 'GRANT "app_', 'GRANT "shop_reader" TO "claviger" WITH ADMIN OPTION'],
+            ["CREATE ROLE", "GRANT app_", "GRANT app_", "GRANT shop_reader TO claviger WITH ADMIN OPTION"],
         ),
         (
             MariaDB,
@@ -67,8 +66,6 @@ def test_a_program_starts_and_names_the_grants_that_mend_its_rights(vault_site, 
 
         program.kill()
         database.sql(";".join(named) + ";")
-        if engine is NewestPostgreSQL:
-            database.sql("GRANT no_such_role TO claviger WITH ADMIN OPTION;")
         assert shop.program(**file).start().metric("missing_rights") == 0
         account = shop.lease()
         with database.session(account.user, account.password):
@@ -134,7 +131,7 @@ def test_leases_are_renewed_and_revoked_after_an_upgrade_of_postgresql(vault_sit
         database.upgrade()
         program = shop.program().start()
 
-        assert remedies(program) == [f'GRANT "{missed.user}" TO "claviger" WITH ADMIN OPTION']
+        assert remedies(program) == [f"GRANT {missed.user} TO claviger WITH ADMIN OPTION"]
         shop.caller.post("sys/leases/renew", {"lease_id": fresh.lease, "increment": 7200}).ok()
         longer = f"SELECT rolvaliduntil > now() + '90 minutes' FROM pg_roles WHERE rolname = '{fresh.user}';"
         wait_for("the account lasts longer", lambda: database.sql(longer) == ["t"])
