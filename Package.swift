@@ -113,7 +113,7 @@ let package = Package(
             dependencies: [
                 "Files", "HTTPClient", "RequestSigning", crypto, nio, nioHTTP1, nioPosix, nioSSL,
             ]),
-        .target(name: "ProgramSupport", dependencies: ["TimeFormats", arguments]),
+        .target(name: "ProgramSupport", dependencies: ["StrictJSON", "TimeFormats", arguments]),
 
         // 2: formats, cryptography, audit, the federation as files
         .target(name: "Wire", dependencies: ["Raft", protobuf], exclude: ["Protos"]),

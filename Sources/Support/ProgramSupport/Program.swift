@@ -34,8 +34,10 @@ package struct Program: Sendable {
         signal(SIGPIPE, SIG_IGN)
         var parsed: (any ParsableCommand.Type)?
         do {
-            var command = try Self.parse(root)
+            let typed = TypedArguments(Array(CommandLine.arguments.dropFirst()))
+            var command = try typed.command(of: root)
             parsed = type(of: command)
+            for warning in typed.warnings(for: type(of: command)) { complain("warning: \(warning)") }
             if var waiting = command as? any AsyncParsableCommand {
                 try await waiting.run()
             } else {
@@ -49,33 +51,11 @@ package struct Program: Sendable {
         }
     }
 
-    /// The parser answers a wrong command line that has `--version` with the program's version and success. Where that
-    /// option names a key's version, a script would take a failed `verify` or `destroy` for done.
-    private static func parse<Root: ParsableCommand>(_ root: Root.Type) throws -> any ParsableCommand {
-        do {
-            return try root.parseAsRoot()
-        } catch {
-            var rest = Array(CommandLine.arguments.dropFirst())
-            guard root.exitCode(for: error) == .success, root.message(for: error) == root.configuration.version,
-                let place = rest.firstIndex(where: { $0 == "--version" || $0.hasPrefix("--version=") })
-            else { throw error }
-            if rest.remove(at: place) == "--version" {
-                guard place > 0, place < rest.count, !rest[place].hasPrefix("-") else { throw error }
-                rest.remove(at: place)
-            }
-            do {
-                _ = try root.parseAsRoot(rest)
-            } catch  where root.exitCode(for: error) != .success {
-                throw error
-            } catch {}
-            throw ValidationError("this command does not accept --version with a value")
-        }
-    }
-
     /// - Parameter command: the one that has thrown the error; nil if the command line could not be parsed.
     private func end<Root: ParsableCommand>(
         _ root: Root.Type, _ error: any Error, in command: (any ParsableCommand.Type)?
     ) -> Never {
+        if let error = error as? MisspelledOption { end(root, ValidationError(error.message), in: error.command) }
         let code = root.exitCode(for: error)
         if let error = error as? OutputError { Self.end(root, output: error) }
         if code == .success {
@@ -109,21 +89,15 @@ package struct Program: Sendable {
             if let meant = suggestion(Array(CommandLine.arguments.dropFirst())) { lines.insert(meant[...], at: 1) }
             return lines.joined(separator: "\n")
         }
-        guard error is ValidationError, let words = Self.name(of: command, below: root) else {
+        guard error is ValidationError, let path = TypedArguments.path(to: command, from: root) else {
             return root.fullMessage(for: error)
         }
+        let words = path.map { $0._commandName }.joined(separator: " ")
         return """
             Error: \(root.message(for: error))
             Usage: \(root.usageString(for: command))
               See '\(words) --help' for more information.
             """
-    }
-
-    /// The words that name a command, beginning with the group's.
-    private static func name(of command: any ParsableCommand.Type, below group: any ParsableCommand.Type) -> String? {
-        if ObjectIdentifier(command) == ObjectIdentifier(group) { return group._commandName }
-        let rest = group.configuration.subcommands.compactMap { name(of: command, below: $0) }.first
-        return rest.map { "\(group._commandName) \($0)" }
     }
 
     /// A reader that has enough ends a program as it ends any other: by SIGPIPE, without a word.

@@ -93,7 +93,8 @@ struct PlanOptions: ParsableArguments {
 
     @Option(
         help: "Placements that stay, with commas between them.",
-        transform: { $0.split(separator: ",").map(String.init) }) var placements: [String]?
+        transform: { $0.split(separator: ",", omittingEmptySubsequences: false).map(String.init) })
+    var placements: [String]?
 
     @Option(help: "How many nodes stay, the first ones.") var nodes: Int?
     @Option(help: "Milliseconds with trouble.") var trouble: UInt64?

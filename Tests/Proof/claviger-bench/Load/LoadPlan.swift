@@ -14,7 +14,7 @@ struct LoadShape: Sendable, Hashable, CustomStringConvertible, ExpressibleByArgu
 
     /// Reads `8x8`.
     init?(argument: String) {
-        let parts = argument.split(separator: "x").compactMap { Int($0) }
+        let parts = argument.split(separator: "x", omittingEmptySubsequences: false).map { Int($0) ?? 0 }
         guard parts.count == 2, (1...1024).contains(parts[0]), (1...1024).contains(parts[1]) else { return nil }
         self.init(parts[0], parts[1])
     }

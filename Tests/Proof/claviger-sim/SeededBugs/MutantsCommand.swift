@@ -81,7 +81,7 @@ struct MutantsCommand: ParsableCommand {
             guard !reached.isEmpty else { throw ValidationError("no layer that is asked reaches any mistake") }
             return reached
         }
-        return try only.split(separator: ",").map { word in
+        return try only.split(separator: ",", omittingEmptySubsequences: false).map { word in
             guard let bug = list.bugs.first(where: { "\($0.number)" == word }) else {
                 throw ValidationError("there is no mistake \(word)")
             }
@@ -93,7 +93,7 @@ struct MutantsCommand: ParsableCommand {
     private func chosenLayers() throws -> Set<CheckLayer> {
         guard let layers else { return Set(CheckLayer.standard) }
         return Set(
-            try layers.split(separator: ",").map { word in
+            try layers.split(separator: ",", omittingEmptySubsequences: false).map { word in
                 guard let layer = CheckLayer(rawValue: String(word)) else {
                     let known = CheckLayer.allCases.map(\.rawValue).joined(separator: ", ")
                     throw ValidationError("there is no layer \(word); there are \(known)")
