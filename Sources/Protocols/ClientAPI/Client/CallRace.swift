@@ -29,12 +29,15 @@ final class CallRace {
 
     private let core: ClientCore
     private let request: Request
+    private let began = NIODeadline.now()
     private var completion: ((Result<ByteBuffer, ClientError>) -> Void)?
     private var candidates: [NodeLink] = []
     private var next = 0
     private var round = 0
     private var running: [(number: UInt64, link: NodeLink)] = []
     private var attempts: UInt64 = 0
+    /// The nodes at which an attempt has failed.
+    private var tried: Set<ClientEndpoint> = []
     private var timers: [Scheduled<Void>] = []
     private var lastStatus: GRPCStatus?
     /// The latest refusal of each node that has not failed otherwise since, the most recent last.
@@ -103,8 +106,10 @@ final class CallRace {
         if request.mayHedge { hedgeIfSlow(attempt) }
         let bound = NIOLoopBound(self, eventLoop: core.eventLoop)
         running.append((attempt, link))
-        let allowed = core.configuration.attemptTimeout + request.extraTime + request.extraReplyTime
-        let deadline = min(request.deadline, .now() + allowed)
+        let now = NIODeadline.now()
+        let usual = core.configuration.attemptTimeout + request.extraTime + request.extraReplyTime
+        let allowed = AttemptTime.limit(usual: usual, elapsed: now - began, for: standing(of: link))
+        let deadline = min(request.deadline, now + allowed)
         let id = request.trace?.begin(node: link.endpoint.node)
         let number = link.client.call(
             request.method, request.message, deadline: deadline, requestID: id, traceParent: request.traceParent
@@ -112,6 +117,11 @@ final class CallRace {
             bound.value.ended(attempt, link: bound.value.link(of: attempt), result)
         }
         numbers[attempt] = number
+    }
+
+    private func standing(of link: NodeLink) -> AttemptTime.Standing {
+        guard tried.contains(link.endpoint) else { return .untried }
+        return link.isAvoided && candidates.contains { !$0.isAvoided } ? .lost : .slow
     }
 
     /// Asks one more node beside each slow one, never more than two at a time, as soon as the budget allows it.
@@ -143,6 +153,7 @@ final class CallRace {
             core.noteAnswer(from: link, on: request.route)
             finish(.success(message))
         case .failure(let status):
+            tried.insert(link.endpoint)
             let verdict = AttemptVerdict(status, to: request)
             if let trace = request.trace, let name = status.metadata[ErrorMetadata.code],
                 let code = ClientError.Code(rawValue: name)

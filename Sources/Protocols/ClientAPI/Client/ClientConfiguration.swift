@@ -20,7 +20,7 @@ package struct ClientConfiguration: Sendable {
     /// The trace of calls whose task has no `TraceParent.current`.
     package var traceParent: TraceParent?
     package var trustDomain = "claviger.local"
-    /// Longest time for one node, so that there is time left for another one.
+    /// Longest time for the first attempt at a node, so that there is time left for another one. Later ones grow.
     package var attemptTimeout = TimeAmount.milliseconds(800)
     /// How long one node may take before a second one is asked as well, for calls that change nothing.
     package var hedgeDelay = TimeAmount.milliseconds(200)

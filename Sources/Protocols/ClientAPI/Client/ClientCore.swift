@@ -7,6 +7,8 @@ import UnaryGRPC
 final class ClientCore {
     /// Between two refreshes while a known node cannot be reached.
     private static let searchInterval = TimeAmount.seconds(2)
+    /// How long the nodes have to describe the federation, at first and at most.
+    private static let describeTimes = TimeAmount.seconds(3)...TimeAmount.seconds(24)
 
     let configuration: ClientConfiguration
     let eventLoop: any EventLoop
@@ -16,6 +18,8 @@ final class ClientCore {
     private var isLearned = false
     /// Why the last attempt to learn the federation failed.
     private var refreshError: ClientError?
+    /// Doubles while nodes are reached and answer too late, because no call goes out before the first description.
+    private var describeTime = ClientCore.describeTimes.lowerBound
     private var links: [ClientEndpoint: NodeLink] = [:]
     private var lastAnswered: [CallRoute: ClientEndpoint] = [:]
     private var waiting: [() -> Void] = []
@@ -204,7 +208,7 @@ final class ClientCore {
     private func describe(at route: CallRoute, completion: @escaping (ClientError?) -> Void) {
         let request = CallRace.Request(
             method: FederationMethod.describe, message: ByteBuffer(), route: route, mayHedge: true,
-            deadline: .now() + .seconds(3))
+            deadline: .now() + describeTime)
         let race = CallRace(core: self, request: request) { [weak self] result in
             switch result {
             case .success(let message):
@@ -230,6 +234,8 @@ final class ClientCore {
     private func refreshed(failure: ClientError?) {
         isRefreshing = false
         if let failure { refreshError = failure }
+        let wasLate = !isLearned && failure?.code == .deadlineExceeded
+        describeTime = wasLate ? min(describeTime * 2, Self.describeTimes.upperBound) : Self.describeTimes.lowerBound
         let resumed = waiting
         waiting = []
         for body in resumed { body() }

@@ -34,6 +34,8 @@ package final class UnaryClient: @unchecked Sendable {
     private var queue: Deque<OutgoingCall> = []
     private var open: [UInt64: OutgoingCall] = [:]
     private var backoff: TimeAmount
+    /// Grows while the server accepts connections and is late with its handshake, as a busy one is.
+    private var connectTime: TimeAmount
     /// Why there is no connection, since the last one could not be made. On the loop.
     package private(set) var failure: ConnectionFailure?
     /// Travels with every call that begins from now on. On the loop.
@@ -49,6 +51,7 @@ package final class UnaryClient: @unchecked Sendable {
         self.configuration = configuration
         self.eventLoop = eventLoop
         self.backoff = configuration.initialBackoff
+        self.connectTime = configuration.connectTimeout
         switch target {
         case .tls(_, _, let credentials, _): identity = try ClientIdentity(credentials)
         case .foreignTLS(_, _, let credentials): identity = try ClientIdentity(foreign: credentials)
@@ -258,7 +261,7 @@ package final class UnaryClient: @unchecked Sendable {
             case .unixSocket: ("http", "localhost")
             }
         let connection = ClientConnection(configuration: configuration, scheme: scheme, authority: authority)
-        let attempt = ConnectAttempt(loop: eventLoop, timeout: configuration.connectTimeout)
+        let attempt = ConnectAttempt(loop: eventLoop, timeout: connectTime)
         connection.onReady = { attempt.succeed() }
         connection.onStreamFree = { [weak self] in self?.drainQueue() }
         connection.onGoAway = { [weak self, weak connection] in
@@ -271,6 +274,8 @@ package final class UnaryClient: @unchecked Sendable {
         attempt.onEnd = { [weak self] cause in
             guard let self else { return connection.close() }
             self.failure = cause.map { ConnectionFailure(address: self.target.address, cause: $0) }
+            let usual = self.configuration.connectTimeout
+            self.connectTime = cause == .silent ? min(self.connectTime * 2, usual * 4) : usual
             self.connectEnded(cause == nil ? connection : nil)
         }
         guard let identity else { return dial(connection, attempt, nil) }

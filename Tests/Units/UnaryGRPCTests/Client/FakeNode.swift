@@ -18,6 +18,8 @@ final class FakeNode: UnaryService {
     /// Whether it refuses plaintext with a reason and in words of its own. The releases send only their sentence.
     let sendsReasons = Mutex(false)
     let description = Mutex(Claviger_V1_DescribeFederationResponse())
+    /// How long it works on a key's creation.
+    let workingTime = Mutex(TimeAmount.zero)
     /// Key calls that arrived.
     let keyCalls = Atomic<Int>(0)
     let describeCalls = Atomic<Int>(0)
@@ -82,9 +84,8 @@ final class FakeNode: UnaryService {
         case SecretMethod.putSecret.path: answer(call, Claviger_V1_PutSecretResponse.with { $0.version.number = 7 })
         case SecretMethod.getSecret.path: answer(call, Claviger_V1_GetSecretResponse())
         case KeyMethod.createKey:
-            var reply = Claviger_V1_KeyResponse()
-            reply.key.name = name
-            answer(call, reply)
+            let reply = Claviger_V1_KeyResponse.with { $0.key.name = name }
+            call.eventLoop.scheduleTask(in: workingTime.withLock { $0 }) { self.answer(call, reply) }
         case FederationMethod.nodeStatus: answer(call, Claviger_V1_NodeStatusResponse())
         default: call.fail(GRPCStatus(.unimplemented))
         }
