@@ -28,6 +28,11 @@ extension SecretService {
         }
     }
 
+    /// Whether policies may hide secrets of the folder from the caller's list.
+    package func mayHideSecrets(in folder: SecretName, from context: RequestContext) -> Bool {
+        core.mayHideEntries(within: folder.folderTarget, from: .listSecrets, in: context)
+    }
+
     private struct Page {
         let folder: SecretName
         let isRecursive: Bool

@@ -138,6 +138,20 @@ def test_a_non_voter_serves_swaps_roles_and_leaves(site):
     assert opens_at(site, SOUTH, KEY, ciphertext)
 
 
+def test_a_strict_apply_fails_while_a_non_voter_is_not_known_to_serve(site):
+    site.kill(SOUTH)
+    wait_for("the step is open", lambda: site.json("topology", "plan", "topology.yaml")["notDone"])
+
+    lenient = site.claviger("topology", "apply", "topology.yaml")
+    strict = site.claviger("topology", "apply", "topology.yaml", "--strict", "--output", "json", check=False)
+
+    assert "NOT DONE" in lenient.text
+    assert "matches" not in lenient.text
+    assert (strict.code, len(json.loads(strict.text)["notDone"])) == (1, 1)
+    site.start(SOUTH)
+    insist(site, "topology", "apply", "topology.yaml", "--strict")
+
+
 def test_a_waiting_removal_says_so_and_does_not_undo_the_change_of_another_operator(site):
     site.kill(SOUTH)
     with running(site, "node", "remove", SOUTH) as removal:

@@ -25,6 +25,7 @@ extension Diagnosis {
         for report in reports { examine(report, health.recovery) }
         examineVersions(health)
         examineClocks(health.nodes)
+        for note in health.unchecked { add(note) }
         examineKeyVersions(among: health.nodes)
         for group in groups where !group.isDirectory { examineSeals(of: group, among: health.nodes) }
         for group in groups {

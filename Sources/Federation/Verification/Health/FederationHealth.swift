@@ -87,6 +87,8 @@ package struct FederationHealth: Sendable {
     package var featureLevel: UInt32
     /// What the asker has found in the placements' policies.
     package var policyFindings: [Diagnosis.Finding] = []
+    /// A note for each question that a node has left open, although it has answered others.
+    package var unchecked: [Diagnosis.Finding] = []
     package var recovery = RecoveryHints()
 
     package init(nodes: [Node], groups: [Group], featureLevel: UInt32) {

@@ -134,7 +134,7 @@ struct AliasCommand: ParsableCommand {
         }
 
         func run() async throws {
-            let aliases = try await federation.use(needing: "aliases") {
+            let aliases = try await federation.list("aliases", needing: "aliases") {
                 try await $0.listAliases(prefix: prefix, key: key ?? "")
             }
             try federation.output.list(aliases.map(Row.init), Row.columns)

@@ -49,7 +49,11 @@ extension BackupCommand {
 
         func run() async throws {
             let catalog = try await source.use { try await $0.catalog() }
-            if let absence = source.from.absence { Console.complain("warning: \(absence)") }
+            if let absence = source.from.absence {
+                Console.complain("warning: \(absence)")
+            } else if catalog.backups.isEmpty, catalog.damaged.isEmpty {
+                Console.complain("warning: \(source.from) has no backup of placement \(source.placement.name)")
+            }
             let number = { @Sendable (value: UInt64?) in value.map { "\($0)" } ?? "-" }
             var columns: [Column<Row>] = [
                 Column("backup") { $0.backup }, Column("time") { $0.time ?? "-" },

@@ -192,7 +192,14 @@ extension AuthorityCommand {
             let added = try Self.authorities(in: add)
             let removed = try Self.authorities(in: remove)
             if !add.isEmpty { try refuseForeignAuthorities() }
-            let bundle = try changeTrust { $0.adding(added).filter { !removed.contains(key: $0.key) } }
+            var absent: [String] = []
+            let bundle = try changeTrust { present in
+                absent = removed.anchors.filter { !present.contains(key: $0.key) }.map { "\($0)" }
+                return present.adding(added).filter { !removed.contains(key: $0.key) }
+            }
+            for name in absent {
+                Console.complain("warning: the authority \(name) was not trusted, so nothing is removed for it")
+            }
             try Output(options.output).list(
                 bundle.anchors.map { Row(authority: "\($0)", ends: $0.ends.timestampText, key: $0.key) },
                 [Column("authority") { $0.authority }, Column("ends") { $0.ends }, Column("key") { $0.key }])

@@ -25,6 +25,7 @@ enum ClusterRecordCommands {
             let rows = survey.records(of: cluster).map(ClusterRecordRow.init)
             try federation.output.list(rows, ClusterRecordRow.columns)
             for warning in rows.flatMap(\.warnings) { Console.complain("WARNING: \(warning)") }
+            if let cluster, rows.isEmpty, survey.gaps.isEmpty { Invocation.notify(survey.absence(of: cluster)) }
             guard survey.gaps.isEmpty else {
                 throw CommandFailure("the list is not complete: " + survey.gaps.joined(separator: "; "))
             }

@@ -157,7 +157,13 @@ struct CustodianCommand: ParsableCommand {
         func run() async throws {
             let epochs = try await federation.use { client in
                 let schedule = ShareSchedule(try await client.backupSettings(of: placement.name))
-                let due = schedule.entries.filter { schedule.isDue($0) && $0.heldBy.contains(custodian) }
+                let held = schedule.entries.filter { $0.heldBy.contains(custodian) }
+                if held.isEmpty {
+                    Console.complain(
+                        "warning: \(custodian) holds no share: compare the name with `claviger backup status "
+                            + "\(placement.name)`")
+                }
+                let due = held.filter { schedule.isDue($0) }
                 for entry in due {
                     _ = try await client.backupSettings(of: placement.name, .confirmShareWipe) {
                         $0.checkValue = Data(Hexadecimal.decode(entry.checkValue) ?? [])

@@ -2,6 +2,7 @@ import Administration
 import ArgumentParser
 import ClientAPI
 import FoundationEssentials
+import ProgramSupport
 import StreamEncryption
 
 extension CryptoCommands {
@@ -96,6 +97,9 @@ extension CryptoCommands {
         }
 
         func run() async throws {
+            if name == "" {
+                Console.complain("warning: the key's name is empty, so a ciphertext of any key is accepted")
+            }
             let output = try destination.open()
             if rsa.oaep { return try output.deliver(await decrypt(Input.oaepCiphertext())) }
             switch try Input.ciphertextOrStream() {

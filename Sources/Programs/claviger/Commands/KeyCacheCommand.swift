@@ -104,7 +104,8 @@ struct KeyCacheCommand: AsyncParsableCommand {
             text = "data keys of \(subject) may be cached for \(age)"
             if let messages = row.maxMessages { text += ", and may seal \(messages.counted("message")) each" }
         }
-        if row.inherited { text += ", by the tenant's default" }
+        // A tenant without a default allows no caching either.
+        if row.inherited, row.maxAge != nil { text += ", by the tenant's default" }
         if let partner = row.copyFrom { text += ", by the policy of the key at partner \(partner)" }
         guard let longest = row.longestAge, longest != row.maxAge else { return text }
         return text

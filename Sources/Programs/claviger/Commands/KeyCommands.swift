@@ -40,7 +40,7 @@ struct KeyCommand: ParsableCommand {
         func run() async throws {
             let prefix = prefix.contains("/") ? prefix : prefix + "/"
             var rows: [KeyRow] = []
-            try await federation.use { client in
+            try await federation.list("keys", needing: "keys") { client in
                 try await TenantAdvice(prefix: prefix).accompany {
                     var token = ""
                     repeat {

@@ -30,7 +30,7 @@ struct LeaseCommand: ParsableCommand {
         var scope: String
 
         func run() async throws {
-            let leases = try await federation.use(needing: "leases") { try await $0.listLeases(in: scope) }
+            let leases = try await federation.list("leases", needing: "leases") { try await $0.listLeases(in: scope) }
             try federation.output.list(leases.map(LeaseRow.init), LeaseRow.columns)
         }
     }
@@ -118,7 +118,9 @@ struct DatabaseCommand: ParsableCommand {
         @Argument(help: ArgumentHelp("placement/tenant", valueName: "tenant")) var scope: String
 
         func run() async throws {
-            let databases = try await federation.use(needing: "leases") { try await $0.listDatabases(in: scope) }
+            let databases = try await federation.list("databases", needing: "leases") {
+                try await $0.listDatabases(in: scope)
+            }
             try federation.output.list(databases.map(DatabaseRow.init), DatabaseRow.columns)
         }
     }

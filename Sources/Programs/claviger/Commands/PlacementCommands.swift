@@ -70,7 +70,9 @@ struct PlacementCommand: ParsableCommand {
             let isSuspect = !PlacementVerdict(first.evidence(withWipesOf: first)).violations.isEmpty
             let survey = isSuspect ? try await federation.survey() : first
             let verdict = PlacementVerdict(survey.evidence(withWipesOf: first))
-            let isClean = verdict.isClean(allowingGaps: allowUnreachable)
+            // Without any answer, nothing was verified.
+            let hasAnswer = survey.federation.nodes.contains { survey.answer(of: $0.name) != nil }
+            let isClean = verdict.isClean(allowingGaps: allowUnreachable && hasAnswer)
             try federation.output.item(
                 Result(verdict: verdict, isClean: isClean, formerHolders: FormerHolder.all(in: survey)),
                 text: verdict.text(survey))
@@ -201,9 +203,8 @@ extension PlacementVerdict {
                 "\(placement.name) [\(place)]: nothing at \(others.isEmpty ? "-" : others.joined(separator: ", "))")
         }
         lines += FormerHolder.all(in: survey).map { $0.text(in: survey) }
-        let finding =
-            violations.isEmpty
-            ? "all key material found is inside its placement" : violations.count.counted("violation")
+        let clean = gaps.count < nodes.count ? "all key material found is inside its placement" : "nothing was verified"
+        let finding = violations.isEmpty ? clean : violations.count.counted("violation")
         lines.append("\(nodes.count - gaps.count) of \(nodes.count.counted("node")) answered; \(finding)")
         return lines.joined(separator: "\n")
     }

@@ -91,7 +91,9 @@ struct PublicationCommand: ParsableCommand {
         var prefix: String
 
         func run() async throws {
-            let all = try await federation.use(needing: feature) { try await $0.publications(in: prefix) }
+            let all = try await federation.list("publications", needing: feature) {
+                try await $0.publications(in: prefix)
+            }
             try federation.output.list(all.map(PublicationRow.init), PublicationRow.columns)
         }
     }

@@ -192,7 +192,7 @@ struct SecretsCommand: ParsableCommand {
         }
 
         func run() async throws {
-            let names = try await federation.use(needing: "secrets") {
+            let names = try await federation.list("secrets", needing: "secrets") {
                 try await $0.listSecrets(in: bareFolder, recursive: recursive)
             }
             let rows = names.map { Row(name: "\(bareFolder)/\($0)", isFolder: $0.utf8.last == UInt8(ascii: "/")) }

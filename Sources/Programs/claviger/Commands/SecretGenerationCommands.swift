@@ -85,7 +85,7 @@ extension SecretsCommand {
         var scope: String
 
         func run() async throws {
-            let found = try await federation.use(needing: "generated secrets") {
+            let found = try await federation.list("schedules", needing: "generated secrets") {
                 try await $0.secretSchedules(in: scope)
             }
             try federation.output.list(found.map { SecretScheduleRow($0) }, SecretScheduleRow.columns)

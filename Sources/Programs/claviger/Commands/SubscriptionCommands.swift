@@ -74,7 +74,9 @@ struct SubscriptionCommand: ParsableCommand {
         var prefix: String
 
         func run() async throws {
-            let all = try await federation.use(needing: feature) { try await $0.subscriptions(in: prefix) }
+            let all = try await federation.list("subscriptions", needing: feature) {
+                try await $0.subscriptions(in: prefix)
+            }
             let rows = all.map(SubscriptionRow.init)
             try federation.output.list(rows, SubscriptionRow.columns)
             for problem in Set(rows.compactMap(\.lastError)).sorted() {

@@ -26,6 +26,7 @@ struct TopologyCommand: ParsableCommand {
             try await topology.federation.reconfigure { client in
                 let plan = try await file.plan(client).change
                 try plan.show(on: topology.federation.output)
+                Console.progress("note: each node reads its own \(TopologyFile.uncompared), which are not compared")
                 if refuseRemovals { try plan.refuseRemovals() }
             }
         }
@@ -40,32 +41,46 @@ struct TopologyCommand: ParsableCommand {
         @OptionGroup var change: ChangeOptions
         @OptionGroup var consent: RemovalConsent
 
+        @Flag(help: "Exits with 1 if a step is not done at the end, or if a part of the file is not in force.")
+        var strict = false
+
         func run() async throws {
             let file = try topology.read()
             try await topology.federation.reconfigure { client in
-                let (plan, plannedScope) = try await file.plan(client, abandoning: change.abandon)
-                var scope = plannedScope
+                let plan = try await file.plan(client, abandoning: change.abandon)
+                var scope = plan.scope
+                var unchecked = plan.unchecked
                 let before = try await client.describeFederation().placements.filter { $0.group != 0 }
                 let founded = before.map(\.name)
+                let names = file.topology.placements.map(\.name)
                 var limit: [String]?
-                try await plan.carryOut(within: change.wait, on: topology.federation.output) {
-                    limit = try consent.limit(for: plan)
+                let result = try await plan.change.carryOut(within: change.wait, on: topology.federation.output) {
+                    limit = try consent.limit(for: plan.change)
                 } call: {
                     let answer = try await client.advance(
                         to: file.text, abandoning: change.abandon, within: limit, scope: scope)
                     if answer.hasScope { scope = answer.scope }
                     return answer
-                } finally: {
-                    try await awaitPlacements(
-                        file.topology.placements.map(\.name).filter { !founded.contains($0) }, client)
-                    try await InitialPolicies(client: client, topology: file.topology).store()
+                } finally: { result in
+                    try await awaitPlacements(names.filter { !founded.contains($0) }, client)
+                    let policies = InitialPolicies(client: client, topology: file.topology)
+                    try await policies.store()
+                    guard !plan.change.isEmpty else { return }
+                    let stored = try await policies.plan()
+                    let rules = await HeldBackRules(among: names.filter(founded.contains), by: client)
+                    result.notInForce = stored.notInForce + rules.notInForce
+                    unchecked = stored.unchecked + rules.unchecked
                 }
-                if !plan.diff.isEmpty { await client.remainders(afterApplying: file.topology, to: before).warn() }
-                // A placement that does not answer this operator is no reason to fail.
-                for name in founded where file.topology.placements.contains(where: { $0.name == name }) {
-                    try? await client.listApprovals(placement: name, timeout: .seconds(2)).warn(about: name)
-                }
+                if !result.diff.isEmpty { await client.remainders(afterApplying: file.topology, to: before).warn() }
+                if strict { try Self.requireAll(of: file.path, in: result, unchecked: unchecked) }
             }
+        }
+
+        private static func requireAll(of path: String, in result: FederationChange, unchecked: [String]) throws {
+            let open = result.shortfalls + Set(unchecked).sorted().map { "NOT CHECKED: placement \($0)" }
+            guard !open.isEmpty else { return }
+            let lines = ["\(path) is applied only in part, so run the command again when this is settled:"] + open
+            throw CommandFailure(lines.joined(separator: "\n  "))
         }
 
         /// Returns when new placements work, so that the next command can use them.
@@ -98,14 +113,24 @@ struct TopologyOptions: ParsableArguments {
 
 /// A valid topology as it was read.
 private struct TopologyFile {
+    /// What the file would change.
+    struct Plan {
+        var change: FederationChange
+        /// Nodes of 0.2 give none.
+        let scope: Claviger_V1_TopologyScope?
+        /// The placements that have not told whether their rule is in force.
+        var unchecked: [String] = []
+    }
+
+    /// The fields that the directory does not store.
+    static let uncompared = "listen, listenPorts, metricsPort, httpPort and timing"
+
     let path: String
     let text: String
     let topology: FederationTopology
 
-    /// Asks what the file would change. Nodes of 0.2 give no scope.
-    func plan(_ client: FailoverClient, abandoning: [String] = []) async throws
-        -> (change: FederationChange, scope: Claviger_V1_TopologyScope?)
-    {
+    /// Asks what the file would change.
+    func plan(_ client: FailoverClient, abandoning: [String] = []) async throws -> Plan {
         let plan: FederationChange.Answer
         do throws(ClientError) {
             plan = try await client.applyTopology(text, dryRun: true, repeats: true, abandoning: abandoning)
@@ -117,6 +142,13 @@ private struct TopologyFile {
                     + "nodes, then run `claviger federation upgrade`")
         }
         let policies = try await InitialPolicies(client: client, topology: topology).plan()
-        return (FederationChange(plan, file: path, policies: policies), plan.hasScope ? plan.scope : nil)
+        var found = Plan(
+            change: FederationChange(plan, file: path, policies: policies), scope: plan.hasScope ? plan.scope : nil)
+        // While there is something to apply, the directory's rules may not be those of the file.
+        guard found.change.isEmpty else { return found }
+        let rules = await HeldBackRules(among: topology.placements.map(\.name), by: client)
+        found.change.notInForce += rules.notInForce
+        found.unchecked = rules.unchecked
+        return found
     }
 }

@@ -42,10 +42,19 @@ struct FederationChange: Encodable {
     /// What of it cannot be undone.
     let removals: [String]
     private(set) var applied = false
+    /// The steps that are not known to be done, and that nothing waits for.
+    private(set) var notDone: [String]
+    /// What the file says and the federation does not do, although no step would change that.
+    var notInForce: [String]
+    /// Whether no quorum has confirmed the directory from which the node has planned.
+    private(set) var unconfirmed: Bool
 
-    init(_ plan: Answer, file: String? = nil, policies: [String] = []) {
+    init(_ plan: Answer, file: String? = nil, policies: InitialPolicies.Plan = .init()) {
         self.file = file
-        diff = plan.diff + policies
+        diff = plan.diff + policies.lines
+        notDone = plan.unawaitedSteps
+        notInForce = policies.notInForce
+        unconfirmed = plan.unconfirmed
         obstacles = plan.obstacles
         steps = obstacles.isEmpty && plan.steps.contains(where: \.waits) ? plan.steps.map(\.text) : []
         removals = plan.removals.isEmpty ? Self.removals(inLinesOf: plan) : plan.removals
@@ -66,44 +75,62 @@ struct FederationChange: Encodable {
                 + "undone. Check that the file is the current one; if it is, omit --refuse-removals")
     }
 
-    private var isEmpty: Bool { diff.isEmpty && steps.isEmpty }
+    /// Whether there is nothing to apply.
+    var isEmpty: Bool { diff.isEmpty && steps.isEmpty }
+
+    /// A line for each part of the file that applying it leaves open.
+    var shortfalls: [String] { notDone.map(Self.line(ofNotDone:)) + notInForce.map { "NOT IN FORCE: \($0)" } }
 
     private var text: String {
-        guard !isEmpty else { return file.map { "the federation matches \($0)" } ?? "nothing is left to do" }
+        guard !isEmpty else {
+            guard let file else { return "nothing is left to do" }
+            if shortfalls.isEmpty {
+                return unconfirmed ? "one node knows of no difference from \(file)" : "the federation matches \(file)"
+            }
+            return (["there is nothing to apply, but the federation differs from \(file):"] + shortfalls)
+                .joined(separator: "\n")
+        }
         let numbered = steps.enumerated().map { "  \($0.offset + 1). \($0.element)" }
-        return (diff + (steps.isEmpty ? [] : ["steps:"] + numbered)).joined(separator: "\n")
+        return (diff + (steps.isEmpty ? [] : ["steps:"] + numbered) + shortfalls).joined(separator: "\n")
     }
 
     /// Prints the plan, and throws if it cannot be carried out.
     func show(on output: Output) throws {
         try output.item(self, text: text)
+        if unconfirmed {
+            Console.complain("warning: the directory has no quorum, so the plan may be outdated: see `claviger doctor`")
+        }
         try checkObstacles()
     }
 
     /// Prints the plan first, so that a person knows what was under way if the change fails; then each step.
-    /// `consent` runs in between, and throws to change nothing.
+    /// `consent` runs in between, and throws to change nothing. `finally` can add to the result, which is returned.
+    @discardableResult
     func carryOut(
         within seconds: Int, on output: Output, consent: () throws -> Void, call: () async throws -> Answer,
-        finally: () async throws -> Void
-    ) async throws {
+        finally: (inout FederationChange) async throws -> Void
+    ) async throws -> FederationChange {
         let say = { (line: String) in if output.format == .table { try Console.say(line) } }
         try say(text)
         try checkObstacles()
         try consent()
-        try await follow(within: .seconds(seconds), call: call, progress: say)
-        try await finally()
         var done = self
+        done.notDone = try await follow(within: .seconds(seconds), call: call, progress: say)
+        try await finally(&done)
         done.applied = true
+        done.unconfirmed = false
         if output.format == .json || !isEmpty { try output.item(done, text: "applied") }
+        return done
     }
 
     /// As above, for a change that the command names itself.
     func carryOut(within seconds: Int, on output: Output, call: () async throws -> Answer) async throws {
-        try await carryOut(within: seconds, on: output, consent: {}, call: call, finally: {})
+        try await carryOut(within: seconds, on: output, consent: {}, call: call, finally: { _ in })
     }
 
-    /// Repeats the call until no step is left.
+    /// Repeats the call until no step is left to wait for. Returns the steps that are not done all the same.
     func follow(within time: Duration, call: () async throws -> Answer, progress: (String) throws -> Void) async throws
+        -> [String]
     {
         let began = ContinuousClock.now
         var left = steps
@@ -116,7 +143,7 @@ struct FederationChange: Encodable {
                 let answer = try await call()
                 for line in Self.endings(of: left, in: answer) { try progress(line) }
                 left = answer.steps.map(\.text)
-                guard let next = left.first else { return }
+                guard let next = left.first else { return answer.unawaitedSteps }
                 if next != awaited {
                     try progress("now:  \(next)")
                     awaited = next
@@ -146,9 +173,13 @@ struct FederationChange: Encodable {
     private static func endings(of steps: [String], in answer: Answer) -> [String] {
         let rest = answer.steps.map { withoutHint($0.text) }
         return steps.map(withoutHint).filter { !rest.contains($0) }.map { step in
-            answer.unawaitedSteps.contains(step)
-                ? "NOT DONE: \(step). It goes on when the node answers: see `claviger doctor`" : "done: \(step)"
+            answer.unawaitedSteps.contains(step) ? line(ofNotDone: step) : "done: \(step)"
         }
+    }
+
+    /// What is said of a step that nothing waits for.
+    static func line(ofNotDone step: String) -> String {
+        "NOT DONE: \(step). It goes on when the node answers: see `claviger doctor`"
     }
 
     /// A hint in parentheses comes and goes while its step lasts.

@@ -10,4 +10,11 @@ extension FederationOptions {
             throw error.explainingAbsence(of: feature)
         }
     }
+
+    /// As above, for the calls of a list. It says so if policies may hide some of the `entries` from the caller.
+    func list<List>(_ entries: String, needing feature: String, _ work: (FailoverClient) async throws -> List)
+        async throws -> List
+    {
+        try await PartialNotice.accompany(about: entries) { try await use(needing: feature, work) }
+    }
 }

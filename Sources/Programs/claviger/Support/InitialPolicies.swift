@@ -8,7 +8,7 @@ import Topology
 /// afterwards `claviger policy` changes them.
 struct InitialPolicies {
     /// The name under which they are stored.
-    static let name = "topology"
+    static let name = PolicyDifference.policyName
 
     let client: FailoverClient
     let topology: FederationTopology
@@ -17,21 +17,37 @@ struct InitialPolicies {
         topology.placements.compactMap { placement in placement.policy.map { (placement.name, $0) } }
     }
 
-    /// What `store` would do, a line for each placement. An error becomes a line, too: the topology may be what mends a
-    /// placement that does not answer this operator.
-    func plan() async throws -> [String] {
-        let known = documents.isEmpty ? [] : try await client.describeFederation().placements.map(\.name)
+    /// What `store` would do, and what it leaves.
+    struct Plan {
+        /// A line for each placement that gets its policy.
         var lines: [String] = []
-        for (placement, _) in documents {
+        /// A sentence for each placement that has policies already, which differ from the topology's.
+        var notInForce: [String] = []
+        /// The placements that have not shown their policies.
+        var unchecked: [String] = []
+    }
+
+    /// An error becomes a line, too: the topology may be what mends a placement that does not answer this operator.
+    func plan() async throws -> Plan {
+        let known = documents.isEmpty ? [] : try await client.describeFederation().placements.map(\.name)
+        var plan = Plan()
+        for (placement, text) in documents {
             let policy = "policy \(Self.name) of placement \(placement)"
             do throws(ClientError) {
-                if known.contains(placement), try await !client.listPolicies(placement: placement).isEmpty { continue }
-                lines.append("+ \(policy)")
+                let stored = known.contains(placement) ? try await client.listPolicies(placement: placement) : []
+                if stored.isEmpty {
+                    plan.lines.append("+ \(policy)")
+                } else if let difference = PolicyDifference.between(text, and: stored.map { ($0.name, $0.document) }) {
+                    plan.notInForce.append(
+                        "placements.\(placement).policy: \(difference). Only a placement without policies gets it: "
+                            + "use `claviger policy put \(placement) \(Self.name) FILE`, or remove the field")
+                }
             } catch {
-                lines.append("? \(policy), if it has none yet; \(error)")
+                plan.lines.append("? \(policy), if it has none yet; \(error)")
+                plan.unchecked.append(placement)
             }
         }
-        return lines
+        return plan
     }
 
     /// Stores them after the topology was applied. A new placement needs a moment until it takes writes.

@@ -31,7 +31,9 @@ struct LocalApply {
             if let former { try finish(after: former) }
             try PrivateFile.write(text, to: federation.layout.appliedTopologyPath, replacing: true)
             try await wait(client)
-            try await InitialPolicies(client: client, topology: topology).store()
+            let policies = InitialPolicies(client: client, topology: topology)
+            try await policies.store()
+            for difference in try await policies.plan().notInForce { Console.complain("warning: \(difference)") }
             try await addLoopbackNames(client)
         }
     }
@@ -107,9 +109,10 @@ struct LocalApply {
         async throws
     {
         try await until("the directory accepts the topology") {
-            try await change.follow(
+            let notDone = try await change.follow(
                 within: patience, call: { try await client.advance(to: text, within: limit) },
                 progress: Console.progress)
+            for step in notDone { Console.complain("warning: \(FederationChange.line(ofNotDone: step))") }
             return nil
         }
         Console.progress("topology applied: \(change.diff.count.counted("change"))")

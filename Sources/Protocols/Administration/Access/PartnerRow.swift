@@ -38,6 +38,9 @@ package struct PartnerRow: Encodable, Sendable {
         let partners = try await client.partners(in: placement)
         // The placement can have a quorum while the directory has none.
         let revoked = try? await client.revocations(timeout: .seconds(2)).entries.map(\.subject)
+        if revoked == nil, !partners.isEmpty {
+            Invocation.notify("the revocation list could not be read, so an authority in this list may be revoked")
+        }
         return partners.map { PartnerRow($0, revoked: revoked) }
     }
 

@@ -112,7 +112,7 @@ package struct AuditConditions: ParsableArguments {
         } else if let start, start > MomentArgument.now + Self.clockTolerance {
             Invocation.notify("--since \(Self.text(start)) is in the future")
         } else if !Invocation.current.collectsNotices {
-            Console.progress("no record matches the conditions")
+            Console.progress("no record matches the conditions" + (key.isEmpty ? "" : "; --key finds no alias"))
         }
     }
 

@@ -26,6 +26,14 @@ package struct KeyRow: Encodable {
         let uses: UInt64
         let bytes: UInt64
 
+        init(_ bounds: Claviger_V1_Key.Rotation) {
+            ageSeconds = bounds.ageMilliseconds / 1000
+            uses = bounds.uses
+            bytes = bounds.bytes
+        }
+
+        var hasBound: Bool { ageSeconds > 0 || uses > 0 || bytes > 0 }
+
         var text: String {
             let age =
                 ageSeconds.isMultiple(of: 86_400) ? (ageSeconds / 86_400).counted("day") : ageSeconds.counted("second")
@@ -91,6 +99,8 @@ package struct KeyRow: Encodable {
     var releasesWithheld: Bool?
     /// What may go on serving of what the key's state rules out. Nil if there is nothing, or if nobody has asked.
     var mayStillServe: [RemainderRow]?
+    /// What is in force for a key without a rotation of its own. Nil where the answer does not say so.
+    var inheritedRotation: RotationRow?
 
     package init(_ key: Claviger_V1_Key) {
         name = key.name
@@ -108,10 +118,7 @@ package struct KeyRow: Encodable {
         origin = key.hasOrigin ? OriginRow(key.origin) : nil
         awaitsPartners = key.awaitsPartners ? true : nil
         floor = max(key.floor, 1)
-        let limits = key.rotation
-        rotation =
-            key.hasRotation
-            ? RotationRow(ageSeconds: limits.ageMilliseconds / 1000, uses: limits.uses, bytes: limits.bytes) : nil
+        rotation = key.hasRotation ? RotationRow(key.rotation) : nil
         created = Timestamp.text(key.created)
         tags = key.tags
         versions = key.versions.map {
@@ -135,6 +142,7 @@ package struct KeyRow: Encodable {
         objectId = Hexadecimal.encode(answer.objectID).unlessEmpty
         certificates = answer.certificates.isEmpty ? nil : answer.certificates.map(KeyCertificateRow.init)
         kmipObjects = answer.kmipObjects.isEmpty ? nil : answer.kmipObjects.map(ObjectRow.init)
+        if answer.hasInheritedRotation { inheritedRotation = RotationRow(answer.inheritedRotation) }
         if answer.releasesWithheld { releasesWithheld = true }
         // Only a description has an ARN, and only it says who has fetched the key.
         if releasable, arn != nil, !answer.releasesWithheld { releases = answer.releases.map(ReleaseRow.init) }
@@ -192,7 +200,11 @@ package struct KeyRow: Encodable {
 
     private var rotationText: String {
         guard origin == nil else { return "by its owner" }
-        return rotation?.text ?? (algorithm == "aes-256" && !imported ? "the tenant's default" : "never")
+        if let rotation { return rotation.text }
+        if let inherited = inheritedRotation {
+            return inherited.text + (inherited.hasBound ? ", by the tenant's default" : "")
+        }
+        return algorithm == "aes-256" && !imported ? "never, unless the tenant has a default" : "never"
     }
 
     private var releaseText: String? {

@@ -1,4 +1,5 @@
 package import ClientAPI
+import YAMLGuard
 
 /// The records of clusters in the placements of a federation, as far as the caller may see them. The requests name no
 /// cluster and no key, so they tell a placement nothing about another one.
@@ -22,8 +23,9 @@ package struct ClusterRecordSurvey {
             for await (placement, answer) in group { answers[placement] = answer }
         }
         let errors = failures.map(\.error)
-        guard errors.count == answers.count else { return }
-        if let error = errors.first(where: { $0.code != .permissionDenied }) ?? errors.first { throw error }
+        let worst = errors.first { $0.code != .permissionDenied } ?? errors.first
+        if let worst, errors.count == answers.count { throw worst }
+        noteHiddenRecords()
     }
 
     /// By cluster and key.
@@ -37,6 +39,20 @@ package struct ClusterRecordSurvey {
         failures.filter { $0.error.code != .permissionDenied }.map {
             "placement \($0.placement) has not shown its records (\($0.error))"
         }
+    }
+
+    /// Says that the cluster has no record, and which clusters have.
+    package func absence(of cluster: String) -> String {
+        let known = Set(records(of: nil).map(\.cluster)).sorted()
+        return "there is no record of \(cluster)"
+            + (known.isEmpty ? "" : "; " + KnownWords.help(for: cluster, among: known))
+    }
+
+    /// A placement that refuses the caller is no gap, because many callers have rights in one placement only.
+    private func noteHiddenRecords() {
+        let isRefused = failures.contains { $0.error.code == .permissionDenied }
+        let isFiltered = answers.values.contains { (try? $0.get().partial) == true }
+        if isRefused || isFiltered { PartialNotice.give(about: "records of clusters") }
     }
 
     private var failures: [(placement: String, error: ClientError)] {

@@ -52,26 +52,42 @@ package struct Examination {
             throw ValidationError("--without: there is no region '\(unknown)'; the regions are \(known)")
         }
         var health = survey.health
+        var unchecked: [Diagnosis.Finding] = []
         // Clocks are read by calls of their own, on connections that are open by now.
         for (index, node) in survey.federation.nodes.enumerated() where health.nodes[index].facts.host != nil {
             let asked = Diagnosis.now
             let status = try? await client.nodeStatus(node: node.name, timeout: .seconds(3))
-            guard let status, status.hasHost else { continue }
+            guard let status, status.hasHost else {
+                unchecked.append(Self.unchecked(.clock, of: node.name, what: "its clock"))
+                continue
+            }
             health.nodes[index].clock = .init(status.host.clock, asked: asked, answered: Diagnosis.now)
         }
         // Older nodes do not judge their authorities.
         for (index, node) in health.nodes.enumerated() where node.silence == nil && node.report == nil {
-            health.nodes[index].facts.foreignAuthorities = await foreignAuthorities(of: node.name, client)
+            guard let foreign = await foreignAuthorities(of: node.name, client) else {
+                unchecked.append(Self.unchecked(.certificate, of: node.name, what: "the authorities that it trusts"))
+                continue
+            }
+            health.nodes[index].facts.foreignAuthorities = foreign
         }
         health.policyFindings = await NarrowingForbid.findings(atFeatureLevel: health.featureLevel, by: client)
+        health.unchecked = unchecked
         return health
     }
 
-    private func foreignAuthorities(of node: String, _ client: FailoverClient) async -> [String] {
+    private static func unchecked(_ check: Diagnosis.Check, of node: String, what: String) -> Diagnosis.Finding {
+        Diagnosis.Finding(
+            .note, check, node, "not checked: the node has not told \(what)",
+            advice: "run 'claviger doctor' again, and upgrade the node if it runs an older release")
+    }
+
+    /// Nil if the node does not show its authorities.
+    private func foreignAuthorities(of node: String, _ client: FailoverClient) async -> [String]? {
         guard let status = try? await client.certificateStatus(node: node, timeout: .seconds(3)),
             let identity = try? CertificateSummary(pem: status.certificate, path: node).identity,
             let bundle = try? TrustBundle(pem: status.authorities, path: node)
-        else { return [] }
+        else { return nil }
         return bundle.foreignAuthorities(to: identity.trustDomain)
     }
 

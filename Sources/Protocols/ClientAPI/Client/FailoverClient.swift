@@ -25,6 +25,8 @@ package final class FailoverClient: Sendable {
 
     /// Follows the calls that are made while it is set, of any client.
     @TaskLocal package static var trace: CallTrace?
+    /// While it is set, it hears of each page of a list from which policies may hide entries.
+    @TaskLocal package static var onPartialList: (@Sendable () -> Void)?
 
     package init(
         _ configuration: ClientConfiguration, defaultTimeout: TimeAmount = .seconds(10),
@@ -122,11 +124,11 @@ package final class FailoverClient: Sendable {
             trace: Self.trace, traceParent: TraceParent.current ?? traceParent, extraTime: extraTime,
             extraReplyTime: extraReplyTime)
         let reply = try await race(sent).get()
-        do {
-            return try Response(serializedBytes: Array(reply.readableBytesView))
-        } catch {
+        guard let response = try? Response(serializedBytes: Array(reply.readableBytesView)) else {
             throw ClientError(.internalError, "the reply cannot be decoded")
         }
+        if let notify = Self.onPartialList, (response as? any FilteredList)?.partial == true { notify() }
+        return response
     }
 
     /// One call to the holders of a placement. Calls that change nothing may ask a second node.

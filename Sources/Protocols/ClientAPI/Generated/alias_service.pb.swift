@@ -136,6 +136,9 @@ package nonisolated struct Claviger_V1_ListAliasesResponse: Sendable {
   /// Empty after the last page.
   package var nextPageToken: String = String()
 
+  /// Whether policies may hide entries from the caller. It follows from their statements alone.
+  package var partial: Bool = false
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -378,7 +381,7 @@ nonisolated extension Claviger_V1_ListAliasesRequest: SwiftProtobuf.Message, Swi
 
 nonisolated extension Claviger_V1_ListAliasesResponse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".ListAliasesResponse"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}aliases\0\u{3}next_page_token\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}aliases\0\u{3}next_page_token\0\u{2}\u{d}partial\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -388,6 +391,7 @@ nonisolated extension Claviger_V1_ListAliasesResponse: SwiftProtobuf.Message, Sw
       switch fieldNumber {
       case 1: try { try decoder.decodeRepeatedMessageField(value: &self.aliases) }()
       case 2: try { try decoder.decodeSingularStringField(value: &self.nextPageToken) }()
+      case 15: try { try decoder.decodeSingularBoolField(value: &self.partial) }()
       default: break
       }
     }
@@ -400,12 +404,16 @@ nonisolated extension Claviger_V1_ListAliasesResponse: SwiftProtobuf.Message, Sw
     if !self.nextPageToken.isEmpty {
       try visitor.visitSingularStringField(value: self.nextPageToken, fieldNumber: 2)
     }
+    if self.partial != false {
+      try visitor.visitSingularBoolField(value: self.partial, fieldNumber: 15)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   package static func ==(lhs: Claviger_V1_ListAliasesResponse, rhs: Claviger_V1_ListAliasesResponse) -> Bool {
     if lhs.aliases != rhs.aliases {return false}
     if lhs.nextPageToken != rhs.nextPageToken {return false}
+    if lhs.partial != rhs.partial {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

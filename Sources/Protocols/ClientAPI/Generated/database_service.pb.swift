@@ -357,6 +357,9 @@ package nonisolated struct Claviger_V1_ListDatabasesResponse: Sendable {
   /// By name.
   package var databases: [Claviger_V1_Database] = []
 
+  /// Whether policies may hide entries from the caller. It follows from their statements alone.
+  package var partial: Bool = false
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -919,7 +922,7 @@ nonisolated extension Claviger_V1_ListDatabasesRequest: SwiftProtobuf.Message, S
 
 nonisolated extension Claviger_V1_ListDatabasesResponse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".ListDatabasesResponse"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}databases\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}databases\0\u{2}\u{e}partial\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -928,6 +931,7 @@ nonisolated extension Claviger_V1_ListDatabasesResponse: SwiftProtobuf.Message, 
       // enabled. https://github.com/apple/swift-protobuf/issues/1034
       switch fieldNumber {
       case 1: try { try decoder.decodeRepeatedMessageField(value: &self.databases) }()
+      case 15: try { try decoder.decodeSingularBoolField(value: &self.partial) }()
       default: break
       }
     }
@@ -937,11 +941,15 @@ nonisolated extension Claviger_V1_ListDatabasesResponse: SwiftProtobuf.Message, 
     if !self.databases.isEmpty {
       try visitor.visitRepeatedMessageField(value: self.databases, fieldNumber: 1)
     }
+    if self.partial != false {
+      try visitor.visitSingularBoolField(value: self.partial, fieldNumber: 15)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   package static func ==(lhs: Claviger_V1_ListDatabasesResponse, rhs: Claviger_V1_ListDatabasesResponse) -> Bool {
     if lhs.databases != rhs.databases {return false}
+    if lhs.partial != rhs.partial {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

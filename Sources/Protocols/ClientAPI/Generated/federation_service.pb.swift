@@ -562,6 +562,9 @@ package nonisolated struct Claviger_V1_ApplyTopologyResponse: Sendable {
   /// The texts of steps that are not known to be done, and that nothing waits for, such as the copy to an absent non-voter.
   package var unawaitedSteps: [String] = []
 
+  /// Whether no quorum has confirmed the directory from which the node has planned. Nodes before 0.4 never say so.
+  package var unconfirmed: Bool = false
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -1858,7 +1861,7 @@ nonisolated extension Claviger_V1_TopologyStep: SwiftProtobuf.Message, SwiftProt
 
 nonisolated extension Claviger_V1_ApplyTopologyResponse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".ApplyTopologyResponse"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}diff\0\u{3}consistency_token\0\u{1}obstacles\0\u{1}steps\0\u{1}removals\0\u{1}scope\0\u{3}unawaited_steps\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}diff\0\u{3}consistency_token\0\u{1}obstacles\0\u{1}steps\0\u{1}removals\0\u{1}scope\0\u{3}unawaited_steps\0\u{1}unconfirmed\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1873,6 +1876,7 @@ nonisolated extension Claviger_V1_ApplyTopologyResponse: SwiftProtobuf.Message, 
       case 5: try { try decoder.decodeRepeatedStringField(value: &self.removals) }()
       case 6: try { try decoder.decodeSingularMessageField(value: &self._scope) }()
       case 7: try { try decoder.decodeRepeatedStringField(value: &self.unawaitedSteps) }()
+      case 8: try { try decoder.decodeSingularBoolField(value: &self.unconfirmed) }()
       default: break
       }
     }
@@ -1904,6 +1908,9 @@ nonisolated extension Claviger_V1_ApplyTopologyResponse: SwiftProtobuf.Message, 
     if !self.unawaitedSteps.isEmpty {
       try visitor.visitRepeatedStringField(value: self.unawaitedSteps, fieldNumber: 7)
     }
+    if self.unconfirmed != false {
+      try visitor.visitSingularBoolField(value: self.unconfirmed, fieldNumber: 8)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1915,6 +1922,7 @@ nonisolated extension Claviger_V1_ApplyTopologyResponse: SwiftProtobuf.Message, 
     if lhs.removals != rhs.removals {return false}
     if lhs._scope != rhs._scope {return false}
     if lhs.unawaitedSteps != rhs.unawaitedSteps {return false}
+    if lhs.unconfirmed != rhs.unconfirmed {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

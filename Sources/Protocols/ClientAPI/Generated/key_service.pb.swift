@@ -489,7 +489,7 @@ package nonisolated struct Claviger_V1_Key: @unchecked Sendable {
     set {_uniqueStorage()._floor = newValue}
   }
 
-  /// Absent: the tenant's default holds.
+  /// Absent: the tenant's default holds, if there is one.
   package var rotation: Claviger_V1_Key.Rotation {
     get {_storage._rotation ?? Claviger_V1_Key.Rotation()}
     set {_uniqueStorage()._rotation = newValue}
@@ -737,61 +737,98 @@ package nonisolated struct Claviger_V1_DescribeKeyRequest: Sendable {
   package init() {}
 }
 
-package nonisolated struct Claviger_V1_KeyResponse: Sendable {
+package nonisolated struct Claviger_V1_KeyResponse: @unchecked Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
   package var key: Claviger_V1_Key {
-    get {_key ?? Claviger_V1_Key()}
-    set {_key = newValue}
+    get {_storage._key ?? Claviger_V1_Key()}
+    set {_uniqueStorage()._key = newValue}
   }
   /// Returns true if `key` has been explicitly set.
-  package var hasKey: Bool {self._key != nil}
+  package var hasKey: Bool {_storage._key != nil}
   /// Clears the value of `key`. Subsequent reads from it will return its default value.
-  package mutating func clearKey() {self._key = nil}
+  package mutating func clearKey() {_uniqueStorage()._key = nil}
 
   /// Opaque; empty in an answer to a read.
-  package var consistencyToken: Data = Data()
+  package var consistencyToken: Data {
+    get {_storage._consistencyToken}
+    set {_uniqueStorage()._consistencyToken = newValue}
+  }
 
   /// Only DescribeKey and SetKeyDescription set these. The ARN names the key in the AWS KMS API.
-  package var keyDescription: String = String()
+  package var keyDescription: String {
+    get {_storage._keyDescription}
+    set {_uniqueStorage()._keyDescription = newValue}
+  }
 
-  package var arn: String = String()
+  package var arn: String {
+    get {_storage._arn}
+    set {_uniqueStorage()._arn = newValue}
+  }
 
   /// Only DescribeKey, DisableKey and the changes of a version's state set it, for a caller who has getKeyUsage.
-  package var clusterRecords: [Claviger_V1_ClusterRecord] = []
+  package var clusterRecords: [Claviger_V1_ClusterRecord] {
+    get {_storage._clusterRecords}
+    set {_uniqueStorage()._clusterRecords = newValue}
+  }
 
   /// Only DescribeKey and CancelDestruction set it.
-  package var kmipObjects: [Claviger_V1_KmipObject] = []
+  package var kmipObjects: [Claviger_V1_KmipObject] {
+    get {_storage._kmipObjects}
+    set {_uniqueStorage()._kmipObjects = newValue}
+  }
 
   /// Only DescribeKey sets them, the latest first. releases_withheld says that the caller lacks getKeyUsage for that.
-  package var releases: [Claviger_V1_KeyRelease] = []
+  package var releases: [Claviger_V1_KeyRelease] {
+    get {_storage._releases}
+    set {_uniqueStorage()._releases = newValue}
+  }
 
-  package var releasesWithheld: Bool = false
+  package var releasesWithheld: Bool {
+    get {_storage._releasesWithheld}
+    set {_uniqueStorage()._releasesWithheld = newValue}
+  }
 
   /// Only DescribeKey sets these: see key_pair_service.proto. The certificates are those of the newest 16 versions that
   /// have one, newest first.
-  package var objectID: Data = Data()
+  package var objectID: Data {
+    get {_storage._objectID}
+    set {_uniqueStorage()._objectID = newValue}
+  }
 
-  package var certificates: [Claviger_V1_KeyCertificate] = []
+  package var certificates: [Claviger_V1_KeyCertificate] {
+    get {_storage._certificates}
+    set {_uniqueStorage()._certificates = newValue}
+  }
 
   /// Only DescribeKey, DisableKey and the changes of a version's state set it, for a key that ever allowed caching.
   package var caching: Claviger_V1_KeyCaching {
-    get {_caching ?? Claviger_V1_KeyCaching()}
-    set {_caching = newValue}
+    get {_storage._caching ?? Claviger_V1_KeyCaching()}
+    set {_uniqueStorage()._caching = newValue}
   }
   /// Returns true if `caching` has been explicitly set.
-  package var hasCaching: Bool {self._caching != nil}
+  package var hasCaching: Bool {_storage._caching != nil}
   /// Clears the value of `caching`. Subsequent reads from it will return its default value.
-  package mutating func clearCaching() {self._caching = nil}
+  package mutating func clearCaching() {_uniqueStorage()._caching = nil}
+
+  /// Only DescribeKey sets it, for a key without a rotation of its own: what is in force by the tenant's default. All
+  /// bounds are 0 if the key does not rotate by itself.
+  package var inheritedRotation: Claviger_V1_Key.Rotation {
+    get {_storage._inheritedRotation ?? Claviger_V1_Key.Rotation()}
+    set {_uniqueStorage()._inheritedRotation = newValue}
+  }
+  /// Returns true if `inheritedRotation` has been explicitly set.
+  package var hasInheritedRotation: Bool {_storage._inheritedRotation != nil}
+  /// Clears the value of `inheritedRotation`. Subsequent reads from it will return its default value.
+  package mutating func clearInheritedRotation() {_uniqueStorage()._inheritedRotation = nil}
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
 
-  fileprivate var _key: Claviger_V1_Key? = nil
-  fileprivate var _caching: Claviger_V1_KeyCaching? = nil
+  fileprivate var _storage = _StorageClass.defaultInstance
 }
 
 /// What callers' caches may do with the data keys of a key. Dates are milliseconds since 1970.
@@ -963,6 +1000,9 @@ package nonisolated struct Claviger_V1_ListKeysResponse: Sendable {
 
   /// Empty after the last page.
   package var nextPageToken: String = String()
+
+  /// Whether policies may hide entries from the caller. It follows from their statements alone.
+  package var partial: Bool = false
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -2500,83 +2540,146 @@ nonisolated extension Claviger_V1_DescribeKeyRequest: SwiftProtobuf.Message, Swi
 
 nonisolated extension Claviger_V1_KeyResponse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".KeyResponse"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}key\0\u{3}consistency_token\0\u{3}key_description\0\u{1}arn\0\u{3}cluster_records\0\u{3}kmip_objects\0\u{1}releases\0\u{3}releases_withheld\0\u{4}\u{c}object_id\0\u{1}certificates\0\u{1}caching\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}key\0\u{3}consistency_token\0\u{3}key_description\0\u{1}arn\0\u{3}cluster_records\0\u{3}kmip_objects\0\u{1}releases\0\u{3}releases_withheld\0\u{4}\u{c}object_id\0\u{1}certificates\0\u{1}caching\0\u{4}\u{1c}inherited_rotation\0")
+
+  fileprivate class _StorageClass {
+    var _key: Claviger_V1_Key? = nil
+    var _consistencyToken: Data = Data()
+    var _keyDescription: String = String()
+    var _arn: String = String()
+    var _clusterRecords: [Claviger_V1_ClusterRecord] = []
+    var _kmipObjects: [Claviger_V1_KmipObject] = []
+    var _releases: [Claviger_V1_KeyRelease] = []
+    var _releasesWithheld: Bool = false
+    var _objectID: Data = Data()
+    var _certificates: [Claviger_V1_KeyCertificate] = []
+    var _caching: Claviger_V1_KeyCaching? = nil
+    var _inheritedRotation: Claviger_V1_Key.Rotation? = nil
+
+      // This property is used as the initial default value for new instances of the type.
+      // The type itself is protecting the reference to its storage via CoW semantics.
+      // This will force a copy to be made of this reference when the first mutation occurs;
+      // hence, it is safe to mark this as `nonisolated(unsafe)`.
+      static nonisolated(unsafe) let defaultInstance = _StorageClass()
+
+    private init() {}
+
+    init(copying source: _StorageClass) {
+      _key = source._key
+      _consistencyToken = source._consistencyToken
+      _keyDescription = source._keyDescription
+      _arn = source._arn
+      _clusterRecords = source._clusterRecords
+      _kmipObjects = source._kmipObjects
+      _releases = source._releases
+      _releasesWithheld = source._releasesWithheld
+      _objectID = source._objectID
+      _certificates = source._certificates
+      _caching = source._caching
+      _inheritedRotation = source._inheritedRotation
+    }
+  }
+
+  fileprivate mutating func _uniqueStorage() -> _StorageClass {
+    if !isKnownUniquelyReferenced(&_storage) {
+      _storage = _StorageClass(copying: _storage)
+    }
+    return _storage
+  }
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    while let fieldNumber = try decoder.nextFieldNumber() {
-      // The use of inline closures is to circumvent an issue where the compiler
-      // allocates stack space for every case branch when no optimizations are
-      // enabled. https://github.com/apple/swift-protobuf/issues/1034
-      switch fieldNumber {
-      case 1: try { try decoder.decodeSingularMessageField(value: &self._key) }()
-      case 2: try { try decoder.decodeSingularBytesField(value: &self.consistencyToken) }()
-      case 3: try { try decoder.decodeSingularStringField(value: &self.keyDescription) }()
-      case 4: try { try decoder.decodeSingularStringField(value: &self.arn) }()
-      case 5: try { try decoder.decodeRepeatedMessageField(value: &self.clusterRecords) }()
-      case 6: try { try decoder.decodeRepeatedMessageField(value: &self.kmipObjects) }()
-      case 7: try { try decoder.decodeRepeatedMessageField(value: &self.releases) }()
-      case 8: try { try decoder.decodeSingularBoolField(value: &self.releasesWithheld) }()
-      case 20: try { try decoder.decodeSingularBytesField(value: &self.objectID) }()
-      case 21: try { try decoder.decodeRepeatedMessageField(value: &self.certificates) }()
-      case 22: try { try decoder.decodeSingularMessageField(value: &self._caching) }()
-      default: break
+    _ = _uniqueStorage()
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      while let fieldNumber = try decoder.nextFieldNumber() {
+        // The use of inline closures is to circumvent an issue where the compiler
+        // allocates stack space for every case branch when no optimizations are
+        // enabled. https://github.com/apple/swift-protobuf/issues/1034
+        switch fieldNumber {
+        case 1: try { try decoder.decodeSingularMessageField(value: &_storage._key) }()
+        case 2: try { try decoder.decodeSingularBytesField(value: &_storage._consistencyToken) }()
+        case 3: try { try decoder.decodeSingularStringField(value: &_storage._keyDescription) }()
+        case 4: try { try decoder.decodeSingularStringField(value: &_storage._arn) }()
+        case 5: try { try decoder.decodeRepeatedMessageField(value: &_storage._clusterRecords) }()
+        case 6: try { try decoder.decodeRepeatedMessageField(value: &_storage._kmipObjects) }()
+        case 7: try { try decoder.decodeRepeatedMessageField(value: &_storage._releases) }()
+        case 8: try { try decoder.decodeSingularBoolField(value: &_storage._releasesWithheld) }()
+        case 20: try { try decoder.decodeSingularBytesField(value: &_storage._objectID) }()
+        case 21: try { try decoder.decodeRepeatedMessageField(value: &_storage._certificates) }()
+        case 22: try { try decoder.decodeSingularMessageField(value: &_storage._caching) }()
+        case 50: try { try decoder.decodeSingularMessageField(value: &_storage._inheritedRotation) }()
+        default: break
+        }
       }
     }
   }
 
   package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    // The use of inline closures is to circumvent an issue where the compiler
-    // allocates stack space for every if/case branch local when no optimizations
-    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
-    // https://github.com/apple/swift-protobuf/issues/1182
-    try { if let v = self._key {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
-    } }()
-    if !self.consistencyToken.isEmpty {
-      try visitor.visitSingularBytesField(value: self.consistencyToken, fieldNumber: 2)
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every if/case branch local when no optimizations
+      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+      // https://github.com/apple/swift-protobuf/issues/1182
+      try { if let v = _storage._key {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
+      } }()
+      if !_storage._consistencyToken.isEmpty {
+        try visitor.visitSingularBytesField(value: _storage._consistencyToken, fieldNumber: 2)
+      }
+      if !_storage._keyDescription.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._keyDescription, fieldNumber: 3)
+      }
+      if !_storage._arn.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._arn, fieldNumber: 4)
+      }
+      if !_storage._clusterRecords.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._clusterRecords, fieldNumber: 5)
+      }
+      if !_storage._kmipObjects.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._kmipObjects, fieldNumber: 6)
+      }
+      if !_storage._releases.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._releases, fieldNumber: 7)
+      }
+      if _storage._releasesWithheld != false {
+        try visitor.visitSingularBoolField(value: _storage._releasesWithheld, fieldNumber: 8)
+      }
+      if !_storage._objectID.isEmpty {
+        try visitor.visitSingularBytesField(value: _storage._objectID, fieldNumber: 20)
+      }
+      if !_storage._certificates.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._certificates, fieldNumber: 21)
+      }
+      try { if let v = _storage._caching {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 22)
+      } }()
+      try { if let v = _storage._inheritedRotation {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 50)
+      } }()
     }
-    if !self.keyDescription.isEmpty {
-      try visitor.visitSingularStringField(value: self.keyDescription, fieldNumber: 3)
-    }
-    if !self.arn.isEmpty {
-      try visitor.visitSingularStringField(value: self.arn, fieldNumber: 4)
-    }
-    if !self.clusterRecords.isEmpty {
-      try visitor.visitRepeatedMessageField(value: self.clusterRecords, fieldNumber: 5)
-    }
-    if !self.kmipObjects.isEmpty {
-      try visitor.visitRepeatedMessageField(value: self.kmipObjects, fieldNumber: 6)
-    }
-    if !self.releases.isEmpty {
-      try visitor.visitRepeatedMessageField(value: self.releases, fieldNumber: 7)
-    }
-    if self.releasesWithheld != false {
-      try visitor.visitSingularBoolField(value: self.releasesWithheld, fieldNumber: 8)
-    }
-    if !self.objectID.isEmpty {
-      try visitor.visitSingularBytesField(value: self.objectID, fieldNumber: 20)
-    }
-    if !self.certificates.isEmpty {
-      try visitor.visitRepeatedMessageField(value: self.certificates, fieldNumber: 21)
-    }
-    try { if let v = self._caching {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 22)
-    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
   package static func ==(lhs: Claviger_V1_KeyResponse, rhs: Claviger_V1_KeyResponse) -> Bool {
-    if lhs._key != rhs._key {return false}
-    if lhs.consistencyToken != rhs.consistencyToken {return false}
-    if lhs.keyDescription != rhs.keyDescription {return false}
-    if lhs.arn != rhs.arn {return false}
-    if lhs.clusterRecords != rhs.clusterRecords {return false}
-    if lhs.kmipObjects != rhs.kmipObjects {return false}
-    if lhs.releases != rhs.releases {return false}
-    if lhs.releasesWithheld != rhs.releasesWithheld {return false}
-    if lhs.objectID != rhs.objectID {return false}
-    if lhs.certificates != rhs.certificates {return false}
-    if lhs._caching != rhs._caching {return false}
+    if lhs._storage !== rhs._storage {
+      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
+        let _storage = _args.0
+        let rhs_storage = _args.1
+        if _storage._key != rhs_storage._key {return false}
+        if _storage._consistencyToken != rhs_storage._consistencyToken {return false}
+        if _storage._keyDescription != rhs_storage._keyDescription {return false}
+        if _storage._arn != rhs_storage._arn {return false}
+        if _storage._clusterRecords != rhs_storage._clusterRecords {return false}
+        if _storage._kmipObjects != rhs_storage._kmipObjects {return false}
+        if _storage._releases != rhs_storage._releases {return false}
+        if _storage._releasesWithheld != rhs_storage._releasesWithheld {return false}
+        if _storage._objectID != rhs_storage._objectID {return false}
+        if _storage._certificates != rhs_storage._certificates {return false}
+        if _storage._caching != rhs_storage._caching {return false}
+        if _storage._inheritedRotation != rhs_storage._inheritedRotation {return false}
+        return true
+      }
+      if !storagesAreEqual {return false}
+    }
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -2924,7 +3027,7 @@ nonisolated extension Claviger_V1_ListKeysRequest: SwiftProtobuf.Message, SwiftP
 
 nonisolated extension Claviger_V1_ListKeysResponse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".ListKeysResponse"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}keys\0\u{3}next_page_token\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}keys\0\u{3}next_page_token\0\u{2}\u{d}partial\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2934,6 +3037,7 @@ nonisolated extension Claviger_V1_ListKeysResponse: SwiftProtobuf.Message, Swift
       switch fieldNumber {
       case 1: try { try decoder.decodeRepeatedMessageField(value: &self.keys) }()
       case 2: try { try decoder.decodeSingularStringField(value: &self.nextPageToken) }()
+      case 15: try { try decoder.decodeSingularBoolField(value: &self.partial) }()
       default: break
       }
     }
@@ -2946,12 +3050,16 @@ nonisolated extension Claviger_V1_ListKeysResponse: SwiftProtobuf.Message, Swift
     if !self.nextPageToken.isEmpty {
       try visitor.visitSingularStringField(value: self.nextPageToken, fieldNumber: 2)
     }
+    if self.partial != false {
+      try visitor.visitSingularBoolField(value: self.partial, fieldNumber: 15)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   package static func ==(lhs: Claviger_V1_ListKeysResponse, rhs: Claviger_V1_ListKeysResponse) -> Bool {
     if lhs.keys != rhs.keys {return false}
     if lhs.nextPageToken != rhs.nextPageToken {return false}
+    if lhs.partial != rhs.partial {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

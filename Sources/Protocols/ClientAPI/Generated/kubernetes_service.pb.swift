@@ -115,6 +115,9 @@ package nonisolated struct Claviger_V1_ListClusterRecordsResponse: Sendable {
   /// The node's time before it read the page.
   package var readAt: Int64 = 0
 
+  /// Whether policies may hide entries from the caller. It follows from their statements alone.
+  package var partial: Bool = false
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -308,7 +311,7 @@ nonisolated extension Claviger_V1_ListClusterRecordsRequest: SwiftProtobuf.Messa
 
 nonisolated extension Claviger_V1_ListClusterRecordsResponse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".ListClusterRecordsResponse"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}records\0\u{3}next_page_token\0\u{3}read_at\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}records\0\u{3}next_page_token\0\u{3}read_at\0\u{2}\u{c}partial\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -319,6 +322,7 @@ nonisolated extension Claviger_V1_ListClusterRecordsResponse: SwiftProtobuf.Mess
       case 1: try { try decoder.decodeRepeatedMessageField(value: &self.records) }()
       case 2: try { try decoder.decodeSingularBytesField(value: &self.nextPageToken) }()
       case 3: try { try decoder.decodeSingularInt64Field(value: &self.readAt) }()
+      case 15: try { try decoder.decodeSingularBoolField(value: &self.partial) }()
       default: break
       }
     }
@@ -334,6 +338,9 @@ nonisolated extension Claviger_V1_ListClusterRecordsResponse: SwiftProtobuf.Mess
     if self.readAt != 0 {
       try visitor.visitSingularInt64Field(value: self.readAt, fieldNumber: 3)
     }
+    if self.partial != false {
+      try visitor.visitSingularBoolField(value: self.partial, fieldNumber: 15)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -341,6 +348,7 @@ nonisolated extension Claviger_V1_ListClusterRecordsResponse: SwiftProtobuf.Mess
     if lhs.records != rhs.records {return false}
     if lhs.nextPageToken != rhs.nextPageToken {return false}
     if lhs.readAt != rhs.readAt {return false}
+    if lhs.partial != rhs.partial {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -243,6 +243,9 @@ package nonisolated struct Claviger_V1_ListPublicationsResponse: Sendable {
   /// Empty after the last page.
   package var nextPageToken: String = String()
 
+  /// Whether policies may hide entries from the caller. It follows from their statements alone.
+  package var partial: Bool = false
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -399,6 +402,9 @@ package nonisolated struct Claviger_V1_ListSubscriptionsResponse: Sendable {
 
   /// Empty after the last page.
   package var nextPageToken: String = String()
+
+  /// Whether policies may hide entries from the caller. It follows from their statements alone.
+  package var partial: Bool = false
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -1200,7 +1206,7 @@ nonisolated extension Claviger_V1_ListPublicationsRequest: SwiftProtobuf.Message
 
 nonisolated extension Claviger_V1_ListPublicationsResponse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".ListPublicationsResponse"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}publications\0\u{3}next_page_token\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}publications\0\u{3}next_page_token\0\u{2}\u{d}partial\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1210,6 +1216,7 @@ nonisolated extension Claviger_V1_ListPublicationsResponse: SwiftProtobuf.Messag
       switch fieldNumber {
       case 1: try { try decoder.decodeRepeatedMessageField(value: &self.publications) }()
       case 2: try { try decoder.decodeSingularStringField(value: &self.nextPageToken) }()
+      case 15: try { try decoder.decodeSingularBoolField(value: &self.partial) }()
       default: break
       }
     }
@@ -1222,12 +1229,16 @@ nonisolated extension Claviger_V1_ListPublicationsResponse: SwiftProtobuf.Messag
     if !self.nextPageToken.isEmpty {
       try visitor.visitSingularStringField(value: self.nextPageToken, fieldNumber: 2)
     }
+    if self.partial != false {
+      try visitor.visitSingularBoolField(value: self.partial, fieldNumber: 15)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   package static func ==(lhs: Claviger_V1_ListPublicationsResponse, rhs: Claviger_V1_ListPublicationsResponse) -> Bool {
     if lhs.publications != rhs.publications {return false}
     if lhs.nextPageToken != rhs.nextPageToken {return false}
+    if lhs.partial != rhs.partial {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -1534,7 +1545,7 @@ nonisolated extension Claviger_V1_ListSubscriptionsRequest: SwiftProtobuf.Messag
 
 nonisolated extension Claviger_V1_ListSubscriptionsResponse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".ListSubscriptionsResponse"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}subscriptions\0\u{3}next_page_token\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}subscriptions\0\u{3}next_page_token\0\u{2}\u{d}partial\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1544,6 +1555,7 @@ nonisolated extension Claviger_V1_ListSubscriptionsResponse: SwiftProtobuf.Messa
       switch fieldNumber {
       case 1: try { try decoder.decodeRepeatedMessageField(value: &self.subscriptions) }()
       case 2: try { try decoder.decodeSingularStringField(value: &self.nextPageToken) }()
+      case 15: try { try decoder.decodeSingularBoolField(value: &self.partial) }()
       default: break
       }
     }
@@ -1556,12 +1568,16 @@ nonisolated extension Claviger_V1_ListSubscriptionsResponse: SwiftProtobuf.Messa
     if !self.nextPageToken.isEmpty {
       try visitor.visitSingularStringField(value: self.nextPageToken, fieldNumber: 2)
     }
+    if self.partial != false {
+      try visitor.visitSingularBoolField(value: self.partial, fieldNumber: 15)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   package static func ==(lhs: Claviger_V1_ListSubscriptionsResponse, rhs: Claviger_V1_ListSubscriptionsResponse) -> Bool {
     if lhs.subscriptions != rhs.subscriptions {return false}
     if lhs.nextPageToken != rhs.nextPageToken {return false}
+    if lhs.partial != rhs.partial {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

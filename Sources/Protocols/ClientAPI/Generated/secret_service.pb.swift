@@ -373,6 +373,9 @@ package nonisolated struct Claviger_V1_ListSecretsResponse: Sendable {
   /// Empty after the last page.
   package var nextPageToken: String = String()
 
+  /// Whether policies may hide entries from the caller. It follows from their statements alone.
+  package var partial: Bool = false
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -877,6 +880,9 @@ package nonisolated struct Claviger_V1_ListSecretSchedulesResponse: Sendable {
 
   /// Empty after the last page.
   package var nextPageToken: String = String()
+
+  /// Whether policies may hide entries from the caller. It follows from their statements alone.
+  package var partial: Bool = false
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -1586,7 +1592,7 @@ nonisolated extension Claviger_V1_ListSecretsRequest: SwiftProtobuf.Message, Swi
 
 nonisolated extension Claviger_V1_ListSecretsResponse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".ListSecretsResponse"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}names\0\u{3}next_page_token\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}names\0\u{3}next_page_token\0\u{2}\u{d}partial\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1596,6 +1602,7 @@ nonisolated extension Claviger_V1_ListSecretsResponse: SwiftProtobuf.Message, Sw
       switch fieldNumber {
       case 1: try { try decoder.decodeRepeatedStringField(value: &self.names) }()
       case 2: try { try decoder.decodeSingularStringField(value: &self.nextPageToken) }()
+      case 15: try { try decoder.decodeSingularBoolField(value: &self.partial) }()
       default: break
       }
     }
@@ -1608,12 +1615,16 @@ nonisolated extension Claviger_V1_ListSecretsResponse: SwiftProtobuf.Message, Sw
     if !self.nextPageToken.isEmpty {
       try visitor.visitSingularStringField(value: self.nextPageToken, fieldNumber: 2)
     }
+    if self.partial != false {
+      try visitor.visitSingularBoolField(value: self.partial, fieldNumber: 15)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   package static func ==(lhs: Claviger_V1_ListSecretsResponse, rhs: Claviger_V1_ListSecretsResponse) -> Bool {
     if lhs.names != rhs.names {return false}
     if lhs.nextPageToken != rhs.nextPageToken {return false}
+    if lhs.partial != rhs.partial {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -2430,7 +2441,7 @@ nonisolated extension Claviger_V1_ListSecretSchedulesRequest: SwiftProtobuf.Mess
 
 nonisolated extension Claviger_V1_ListSecretSchedulesResponse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".ListSecretSchedulesResponse"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}schedules\0\u{3}next_page_token\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}schedules\0\u{3}next_page_token\0\u{2}\u{d}partial\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2440,6 +2451,7 @@ nonisolated extension Claviger_V1_ListSecretSchedulesResponse: SwiftProtobuf.Mes
       switch fieldNumber {
       case 1: try { try decoder.decodeRepeatedMessageField(value: &self.schedules) }()
       case 2: try { try decoder.decodeSingularStringField(value: &self.nextPageToken) }()
+      case 15: try { try decoder.decodeSingularBoolField(value: &self.partial) }()
       default: break
       }
     }
@@ -2452,12 +2464,16 @@ nonisolated extension Claviger_V1_ListSecretSchedulesResponse: SwiftProtobuf.Mes
     if !self.nextPageToken.isEmpty {
       try visitor.visitSingularStringField(value: self.nextPageToken, fieldNumber: 2)
     }
+    if self.partial != false {
+      try visitor.visitSingularBoolField(value: self.partial, fieldNumber: 15)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   package static func ==(lhs: Claviger_V1_ListSecretSchedulesResponse, rhs: Claviger_V1_ListSecretSchedulesResponse) -> Bool {
     if lhs.schedules != rhs.schedules {return false}
     if lhs.nextPageToken != rhs.nextPageToken {return false}
+    if lhs.partial != rhs.partial {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -47,7 +47,7 @@ enum KeyRoutes {
     static let all = reads + changes
 
     private static let reads = [
-        Route("keys/list", fields: ["prefix"] + NameSearch.fields) { call in
+        Route("keys/list", fields: ["prefix"] + NameSearch.fields, listing: "keys") { call in
             let prefix = try call.text("prefix")
             return try await NameSearch(call).step(
                 page: { token, size in

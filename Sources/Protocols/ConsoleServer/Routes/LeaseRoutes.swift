@@ -17,10 +17,10 @@ enum LeaseRoutes {
     private static let pageSize: UInt32 = 50
 
     static let all = [
-        Route("leases/databases", fields: ["tenant"]) { call in
+        Route("leases/databases", fields: ["tenant"], listing: "databases") { call in
             try await call.client.listDatabases(in: try call.text("tenant")).map(DatabaseRow.init)
         },
-        Route("leases/list", fields: ["scope", "after"]) { try await list($0) },
+        Route("leases/list", fields: ["scope", "after"], listing: "leases") { try await list($0) },
         Route("leases/revoke", fields: ["name"]) { try await revoke($0) },
     ]
 

@@ -12,10 +12,10 @@ enum PartnerRoutes {
         Route("partners/list", fields: ["placement"]) { call in
             try await PartnerRow.all(in: try call.text("placement"), by: call.client)
         },
-        Route("partners/publications", fields: ["prefix"]) { call in
+        Route("partners/publications", fields: ["prefix"], listing: "publications") { call in
             Publications(rows: try await call.client.publications(in: try call.text("prefix")).map(PublicationRow.init))
         },
-        Route("partners/subscriptions", fields: ["prefix"]) { call in
+        Route("partners/subscriptions", fields: ["prefix"], listing: "subscriptions") { call in
             try await call.client.subscriptions(in: try call.text("prefix")).map(SubscriptionRow.init)
         },
     ]

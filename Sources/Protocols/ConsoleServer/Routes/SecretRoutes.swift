@@ -27,7 +27,7 @@ enum SecretRoutes {
         Route("secrets/mounts", fields: ["tenant"]) { call in
             try await call.client.listMounts(in: call.text("tenant")).filter { $0.engine == "kv" }.map(\.path)
         },
-        Route("secrets/list", fields: ["folder"] + NameSearch.fields) { call in
+        Route("secrets/list", fields: ["folder"] + NameSearch.fields, listing: "secrets") { call in
             let folder = try call.text("folder")
             let search = try NameSearch(call)
             let path = folder.split(separator: "/").dropFirst(2).joined(separator: "/")

@@ -46,6 +46,16 @@ struct Route: Sendable {
         }
     }
 
+    /// A route whose answer is a list. It has a notice if policies may hide some of the `entries` from the caller.
+    init<Value: Encodable & SendableMetatype>(
+        _ name: String, fields: [String], listing entries: String,
+        _ handle: @escaping @Sendable (RouteCall) async throws -> Value
+    ) {
+        self.init(name, fields: fields) { call in
+            try await PartialNotice.accompany(about: entries) { try await handle(call) }
+        }
+    }
+
     func answer(_ body: [UInt8], token: String, state: ConsoleState) async -> [UInt8] {
         let invocation = Invocation(collectsNotices: true)
         do {

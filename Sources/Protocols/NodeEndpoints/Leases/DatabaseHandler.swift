@@ -92,6 +92,7 @@ package struct DatabaseHandler: NativeHandler {
         let found = try await service.list(of: tenant, in: placement, context: context)
         var reply = Claviger_V1_ListDatabasesResponse()
         reply.databases = found.map { Self.message($0, of: tenant, in: placement) }
+        reply.partial = service.mayHideDatabases(of: tenant, in: placement, from: context)
         return reply
     }
 

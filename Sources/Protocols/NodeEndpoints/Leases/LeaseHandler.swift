@@ -38,6 +38,7 @@ package struct LeaseHandler: NativeHandler {
         let now = Telemetry.Timestamp.now().nanoseconds / 1_000_000
         var reply = Claviger_V1_ListLeasesResponse()
         reply.leases = page.map { Self.message($0, in: scope.placement, now: now) }
+        reply.partial = try service.mayHideLeases(in: scope, from: context)
         if rest.count > size, let last = page.last { reply.nextPageToken = last.id.description }
         return reply
     }

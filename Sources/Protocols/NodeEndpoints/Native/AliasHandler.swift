@@ -47,6 +47,7 @@ package struct AliasHandler: NativeHandler {
         var reply = Claviger_V1_ListAliasesResponse()
         reply.aliases = page.aliases.map(\.message)
         reply.nextPageToken = page.next ?? ""
+        reply.partial = page.isPartial
         return reply
     }
 

@@ -78,11 +78,7 @@ extension KeyModel.Key {
             message.origin.leaseEnd = origin.lease?.date ?? 0
         }
         message.awaitsPartners = !awaitedPartners.isEmpty
-        if let rotation {
-            message.rotation.ageMilliseconds = Int64(clamping: rotation.age)
-            message.rotation.uses = rotation.uses
-            message.rotation.bytes = rotation.bytes
-        }
+        if let rotation { message.rotation = rotation.boundsMessage }
         return message
     }
 
@@ -123,5 +119,16 @@ extension Claviger_V1_Host {
         if let limit = state.descriptorLimit { descriptorLimit = limit }
         if let count = state.openDescriptors { openDescriptors = count }
         if let limit = state.lockLimit { lockLimitBytes = limit }
+    }
+}
+
+extension RotationPolicy {
+    /// The bounds as the description of a key has them.
+    var boundsMessage: Claviger_V1_Key.Rotation {
+        var message = Claviger_V1_Key.Rotation()
+        message.ageMilliseconds = Int64(clamping: age)
+        message.uses = uses
+        message.bytes = bytes
+        return message
     }
 }

@@ -327,6 +327,7 @@ extension TopologySteps {
         message.obstacles = obstacles
         message.removals = removals
         message.unawaitedSteps = unawaitedSteps
+        message.unconfirmed = !isConfirmed
         if let scope { message.scope.prefixes = scope.prefixes }
         message.steps = steps.map { step in
             var row = Claviger_V1_TopologyStep()

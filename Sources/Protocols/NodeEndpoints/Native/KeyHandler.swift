@@ -103,6 +103,7 @@ package struct KeyHandler: NativeHandler {
         reply.kmipObjects = details.key.objectMessages
         reply.releases = releases?.map(\.releaseMessage) ?? []
         reply.releasesWithheld = releases == nil
+        if details.key.rotation == nil { reply.inheritedRotation = details.rotation.boundsMessage }
         if let outlook = keys.cacheOutlook(of: details.key) { reply.caching = outlook.message }
         return reply
     }

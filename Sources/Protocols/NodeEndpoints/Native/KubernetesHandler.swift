@@ -52,6 +52,7 @@ package struct KubernetesHandler: NativeHandler {
         reply.records = page.records.map(\.message)
         reply.nextPageToken = Data(page.next?.bytes ?? [])
         reply.readAt = page.readAt
+        reply.partial = page.isPartial
         return reply
     }
 

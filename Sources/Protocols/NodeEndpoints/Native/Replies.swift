@@ -64,6 +64,7 @@ extension KeyPage: ProtobufWritable {
     func write(to writer: inout ProtobufWriter) {
         for key in keys { writer.message(1, key.write) }
         writer.text(2, next ?? "")
+        writer.flag(15, isPartial)
     }
 }
 

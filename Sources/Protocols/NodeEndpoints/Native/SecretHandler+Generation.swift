@@ -27,11 +27,12 @@ extension SecretHandler {
     ) async throws(KMSError) -> Claviger_V1_ListSecretSchedulesResponse {
         let size = request.pageSize == 0 ? Self.maximumPageSize : min(Int(request.pageSize), Self.maximumPageSize)
         let last = request.pageToken.isEmpty ? nil : try SecretName(parsing: request.pageToken)
-        let found = try await service.schedules(
-            in: SecretScope(parsing: request.scope), after: last, limit: size + 1, context: context)
+        let scope = try SecretScope(parsing: request.scope)
+        let found = try await service.schedules(in: scope, after: last, limit: size + 1, context: context)
         let now = wallClock()
         var reply = Claviger_V1_ListSecretSchedulesResponse()
         reply.schedules = found.prefix(size).map { $0.message(at: now) }
+        reply.partial = service.mayHideSchedules(in: scope, from: context)
         if found.count > size { reply.nextPageToken = found[size - 1].name.description }
         return reply
     }

@@ -101,11 +101,12 @@ package struct SecretHandler: NativeHandler {
     ) async throws(KMSError) -> Claviger_V1_ListSecretsResponse {
         let context = try call.context(token: request.consistencyToken)
         let size = request.pageSize == 0 ? Self.maximumPageSize : min(Int(request.pageSize), Self.maximumPageSize)
+        let folder = try SecretName(parsing: request.folder)
         let names = try await service.list(
-            SecretName(parsing: request.folder), isRecursive: request.recursive, after: request.pageToken,
-            limit: size + 1, in: context)
+            folder, isRecursive: request.recursive, after: request.pageToken, limit: size + 1, in: context)
         var reply = Claviger_V1_ListSecretsResponse()
         reply.names = Array(names.prefix(size))
+        reply.partial = service.mayHideSecrets(in: folder, from: context)
         if names.count > size { reply.nextPageToken = names[size - 1] }
         return reply
     }

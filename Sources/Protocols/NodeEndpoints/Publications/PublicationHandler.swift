@@ -66,6 +66,7 @@ package struct PublicationHandler: NativeHandler {
         var reply = Claviger_V1_ListPublicationsResponse()
         reply.publications = page.items.map(\.message)
         reply.nextPageToken = page.next
+        reply.partial = page.isPartial
         return reply
     }
 
@@ -100,6 +101,7 @@ package struct PublicationHandler: NativeHandler {
         var reply = Claviger_V1_ListSubscriptionsResponse()
         reply.subscriptions = page.items.map(\.message)
         reply.nextPageToken = page.next
+        reply.partial = page.isPartial
         return reply
     }
 

@@ -25,7 +25,7 @@ extension FederationService {
             } catch {
                 throw KMSError(reason: .topologyUnreadable, "\(error)")
             }
-            try await self.confirmDirectory(isNeeded: repeats && !isRehearsal)
+            let isConfirmed = try await self.confirmDirectory(isNeeded: repeats && !isRehearsal)
             if !isRehearsal { await self.beginWithCommonLevel(in: context) }
             let caller = TopologySteps.Caller(
                 principal: context.principal, repeats: repeats, abandoned: abandoning, wording: wording)
@@ -34,6 +34,7 @@ extension FederationService {
                 seen.awaitsFirstLevel = isRehearsal && seen.state.groups.isEmpty
                 return try TopologySteps(from: seen, to: topology, for: caller, policyProblem: policyProblem)
             }
+            plan.isConfirmed = isConfirmed
             call.record.effect = .federation(isRehearsal ? .rehearsal : .topologyApplied(changes: plan.lines.count))
             if let allowedRemovals { try plan.checkRemovals(among: allowedRemovals) }
             try plan.confine(to: scope)
@@ -56,12 +57,13 @@ extension FederationService {
         try await core.serve(.applyTopology, in: context) { call in
             // It moves replicas, which is more than `manageNodes` was ever given for.
             try await core.admitToFederation(call: &call)
-            try await self.confirmDirectory(isNeeded: !isRehearsal)
+            let isConfirmed = try await self.confirmDirectory(isNeeded: !isRehearsal)
             let caller = TopologySteps.Caller(
                 principal: context.principal, repeats: true, abandoned: abandoning, wording: wording)
             var plan = try await self.plan {
                 try TopologySteps(from: $0, removing: node, successor: successor.isEmpty ? nil : successor, for: caller)
             }
+            plan.isConfirmed = isConfirmed
             call.record.effect = .federation(isRehearsal ? .rehearsal : .nodeRemoved(node))
             try plan.confine(to: scope, as: .removal)
             if !isRehearsal, !plan.lines.isEmpty { call.record.notes = [.federation(.plan(plan.lines))] }
@@ -69,12 +71,15 @@ extension FederationService {
         }
     }
 
-    /// A plan may be shown from old rows while the directory has no quorum, but nothing moves by them.
-    private func confirmDirectory(isNeeded: Bool) async throws(KMSError) {
+    /// A plan may be shown from old rows while the directory has no quorum, but nothing moves by them. Returns
+    /// whether a quorum has answered.
+    private func confirmDirectory(isNeeded: Bool) async throws(KMSError) -> Bool {
         do {
             try await core.cluster.quorumRead(of: GroupID.directory)
+            return true
         } catch {
             if isNeeded { throw error }
+            return false
         }
     }
 

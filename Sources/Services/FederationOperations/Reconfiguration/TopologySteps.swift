@@ -102,6 +102,8 @@ package struct TopologySteps: Sendable {
     package internal(set) var steps: [Step] = []
     /// The texts of steps that are not known to be done, and that nothing waits for.
     package internal(set) var unawaitedSteps: [String] = []
+    /// Whether a quorum has confirmed the directory that the steps begin with.
+    package internal(set) var isConfirmed = true
     /// What of the differences cannot be undone. Callers name these texts to allow them, so they stay as they are.
     package private(set) var removals: [String] = []
     /// What the caller's next request may act on. Nil until the plan is confined.

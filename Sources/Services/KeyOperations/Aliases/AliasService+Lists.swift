@@ -8,6 +8,8 @@ package struct AliasPage: Sendable {
     package var aliases: [AliasDescription] = []
     /// Where the next page begins; nil after the last.
     package var next: String?
+    /// Whether policies may hide aliases from the caller.
+    package var isPartial = false
 }
 
 extension AliasService {
@@ -32,12 +34,14 @@ extension AliasService {
             let wanted = keyText.isEmpty ? nil : try key(named: keyText, in: scope, call: &call)
             let visibility = core.access.visibility(of: runtime, by: .listKeys, in: context)
             let pageSize = min(max(limit, 1), Self.maximumPageSize)
-            let page = try await page(of: scope, after: after, size: pageSize, at: runtime, in: context) { name, key in
+            var page = try await page(of: scope, after: after, size: pageSize, at: runtime, in: context) { name, key in
                 let target = key.map { AccessTarget($0) } ?? name.target(of: nil)
                 return (wanted == nil || key?.id == wanted) && isWanted(key) && visibility.shows(target)
             }
             // Each alias is decided by itself. A caller who may see none does not learn whether any exist.
             if page.aliases.isEmpty, wanted == nil, after == nil { try core.authorize(scope.target, call: &call) }
+            // The aliases of one key are shown or hidden together, and the caller has named that key.
+            page.isPartial = wanted == nil && core.mayHideEntries(within: scope.target, from: .listKeys, in: context)
             call.record.decision = .allow
             return page
         }

@@ -5,6 +5,8 @@ package import KeyReplication
 package struct KeyPage: Sendable {
     package private(set) var keys: [Key] = []
     package private(set) var next: String?
+    /// Whether policies may hide keys from the caller.
+    package internal(set) var isPartial = false
 
     /// The number of keys that are read under one lock of the view. Encrypt calls wait for that lock.
     private static let keysPerRead = 500

@@ -82,12 +82,13 @@ package struct KeyService: Sendable {
         try core.requireOpen(in: runtime.view.rules.stage, call: &call)
         try core.requireJurisdiction(in: runtime.name, call: &call)
         let visibility = core.access.visibility(of: runtime, by: .listKeys, in: call.context)
-        let page = try KeyPage(
+        var page = try KeyPage(
             of: runtime.view, prefix: scope.prefix, after: after, limit: limit,
             isVisible: { isWanted($0.key) && visibility.shows($0.target) })
         // Each key is decided by itself. A caller who may see none is refused, whether or not any exist.
         let showsNothing = page.keys.isEmpty && page.next == nil && after == nil
         if showsNothing { try core.authorize(scope.target, call: &call) }
+        page.isPartial = core.mayHideEntries(within: scope.target, from: .listKeys, in: call.context)
         call.record.decision = .allow
         return page
     }

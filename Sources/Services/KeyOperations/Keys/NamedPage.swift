@@ -8,6 +8,8 @@ package struct NamedPage<Item: Sendable>: Sendable {
     package var items: [Item] = []
     /// The name behind which the next page begins; empty after the last page.
     package var next = ""
+    /// Whether policies may hide items from the caller.
+    package var isPartial = false
 }
 
 /// What decides whether an item is on a page.
@@ -43,6 +45,7 @@ extension NodeCore {
         }
         // Each item is decided by itself. A caller who may see none is refused, whether or not any exist.
         if page.items.isEmpty, last == nil { try authorize(scope.target, call: &call) }
+        page.isPartial = mayHideEntries(within: scope.target, from: .listKeys, in: call.context)
         call.record.decision = .allow
         return page
     }

@@ -10,6 +10,8 @@ package struct ClusterRecordPage: Sendable {
     package var next: KeyID?
     /// The node's time before it read the records, in milliseconds since 1970.
     package let readAt: Int64
+    /// Whether policies may hide records from the caller.
+    package var isPartial = false
 }
 
 extension ClusterRecordService {
@@ -30,7 +32,12 @@ extension ClusterRecordService {
             let readAt = core.wallClock()
             let runtime = try await core.enterPlacement(placement, call: &call)
             try authorizeForAnyKey(at: runtime, call: &call)
-            return try await page(after: token, readAt: readAt, at: runtime, in: context)
+            var found = try await page(after: token, readAt: readAt, at: runtime, in: context)
+            let whole = AccessTarget(placement: runtime.name)
+            found.isPartial = Self.readingActions.allSatisfy {
+                core.mayHideEntries(within: whole, from: $0, in: context)
+            }
+            return found
         }
     }
 

@@ -95,7 +95,7 @@ package struct PublicationService: Sendable {
                     PublicationStatus($0, of: key, in: runtime.view, lastPull: pulls[$0.partner].receivedAt)
                 }
             }
-            return NamedPage(items: statuses, next: page.next)
+            return NamedPage(items: statuses, next: page.next, isPartial: page.isPartial)
         }
     }
 

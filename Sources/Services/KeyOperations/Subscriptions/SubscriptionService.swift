@@ -113,7 +113,8 @@ package struct SubscriptionService: Sendable {
                 let tags = runtime.view.subscription(named: name)?.copy?.tags ?? []
                 return ListedName(name: name, target: AccessTarget(name, tags: tags))
             }
-            return NamedPage(items: await statuses(of: page.items, at: runtime, in: context), next: page.next)
+            let found = await statuses(of: page.items, at: runtime, in: context)
+            return NamedPage(items: found, next: page.next, isPartial: page.isPartial)
         }
     }
 

@@ -53,6 +53,13 @@ package struct DatabaseService: Sendable {
         }
     }
 
+    /// Whether policies may hide databases of the tenant from the caller's list.
+    package func mayHideDatabases(of tenant: TenantName, in placement: PlacementName, from context: RequestContext)
+        -> Bool
+    {
+        core.mayHideEntries(within: AccessTarget(placement: placement, tenant: tenant), from: .listLeases, in: context)
+    }
+
     /// Removes a database that has no leases, which frees the names of its roles. False if there is no such database.
     package func remove(_ name: DatabaseName, context: RequestContext) async throws(KMSError) -> Bool {
         try await core.serve(.manageMounts, in: context) { call in

@@ -44,6 +44,17 @@ extension LeaseService {
         try core.authorize(target, concealedBy: denial, call: &call)
     }
 
+    /// Whether policies may hide leases of the scope from the caller's list.
+    package func mayHideLeases(in scope: LeaseScope, from context: RequestContext) throws(KMSError) -> Bool {
+        guard let runtime = core.placements[scope.placement] else { return true }
+        let table = LeaseTable(core: core, runtime: runtime, tenant: scope.tenant)
+        var target = AccessTarget(placement: scope.placement, tenant: scope.tenant)
+        if !scope.path.isEmpty { target = table.target(try rightsPath(of: scope, in: table)) }
+        // The leases of one role are shown or hidden together, and the list was authorized for that role.
+        let isOneRole = target.secret.map { !$0.hasSuffix("/") } ?? false
+        return !isOneRole && core.mayHideEntries(within: target, from: .listLeases, in: context)
+    }
+
     /// The path or the folder that stands for all leases of the scope in policies.
     private func rightsPath(of scope: LeaseScope, in table: LeaseTable) throws(KMSError) -> String {
         guard let mount = try mounts.mount(holding: scope.path, of: table.tenant, at: table.runtime) else {

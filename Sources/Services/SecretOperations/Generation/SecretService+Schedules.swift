@@ -39,6 +39,12 @@ extension SecretService {
         }
     }
 
+    /// Whether policies may hide schedules of the scope from the caller's list.
+    package func mayHideSchedules(in scope: SecretScope, from context: RequestContext) -> Bool {
+        let actions: [Action] = [.listSecrets, .describeSecret]
+        return actions.contains { core.mayHideEntries(within: scope.target, from: $0, in: context) }
+    }
+
     /// Stops a secret's schedule, and leaves its versions as they are. An empty key stands for a fresh one.
     package func stopSchedule(of name: SecretName, idempotencyKey: [UInt8], in context: RequestContext)
         async throws(KMSError) -> ConsistencyToken

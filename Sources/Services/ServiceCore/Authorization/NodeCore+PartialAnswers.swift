@@ -27,3 +27,13 @@ extension NodeCore {
                 + "accepts_partial); if not, allow the caller \(call.action.rawValue) for every tenant and key")
     }
 }
+
+extension NodeCore {
+    /// Whether a list that shows its entries by this action may lack some of those within the target. This follows
+    /// from the statements alone, so it tells nothing about what exists.
+    package func mayHideEntries(within target: AccessTarget, from action: Action, in context: RequestContext) -> Bool {
+        guard let runtime = target.placement.flatMap({ placements[$0] }) else { return true }
+        let forbidding = runtime.view.policies.forbidsWithin(context.request(action, on: target))
+        return !forbidding.isEmpty || access.isPartial(action, on: target, at: runtime, in: context)
+    }
+}

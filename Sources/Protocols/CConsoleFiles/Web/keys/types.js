@@ -53,6 +53,7 @@
  * @property {boolean} releasable
  * @property {number} floor
  * @property {{ageSeconds: number, uses: number, bytes: number} | null} rotation
+ * @property {{ageSeconds: number, uses: number, bytes: number}} [inheritedRotation]
  * @property {Version[]} versions
  * @property {string} [arn]
  * @property {string} [description]

@@ -66,14 +66,17 @@ export function canRotate({ algorithm, imported, origin, state }) {
 }
 
 /** @param {import("./types.js").Key} key */
-export function rotationRule({ rotation, algorithm, imported, origin }) {
+export function rotationRule({ rotation, inheritedRotation, algorithm, imported, origin }) {
   if (origin) return "By its owner";
   if (isRaw(algorithm)) return "Never";
-  if (!rotation) return algorithm === "aes-256" && !imported ? "By the tenant's default" : "Only manually";
-  const { ageSeconds, uses, bytes } = rotation;
+  const inForce = rotation ?? inheritedRotation;
+  const mayInherit = algorithm === "aes-256" && !imported;
+  if (!inForce) return mayInherit ? "Only manually, unless the tenant has a default" : "Only manually";
+  const { ageSeconds, uses, bytes } = inForce;
   const age = ageSeconds % 86_400 === 0 ? count(ageSeconds / 86_400, "day") : count(ageSeconds, "second");
   const limits = [ageSeconds > 0 && age, uses > 0 && count(uses, "use"), bytes > 0 && count(bytes, "byte")];
-  return limits.some(Boolean) ? `After ${limits.filter(Boolean).join(" or ")}` : "Only manually";
+  if (!limits.some(Boolean)) return "Only manually";
+  return `After ${limits.filter(Boolean).join(" or ")}${rotation ? "" : ", by the tenant's default"}`;
 }
 
 /**
