@@ -101,3 +101,12 @@ def test_a_changed_alias_is_announced_and_its_messages_open_without_it(federatio
     assert sidecar.open(message, key="orders") == "invalidRequest"
     refused = sidecar.call("Open", {"message": message, "key": f"{tenant}/next"})
     assert "still names the message's key" in refused.message
+
+
+def test_a_region_that_the_topology_lacks_gets_a_warning(federation, tenant):
+    sidecar = Sidecar(federation, tenant, "--region", "eu-wets")
+    try:
+        sidecar.start()
+        wait_for("it warns", lambda: "--region eu-wets has no effect" in sidecar.server.log.read_text(encoding="utf-8"))
+    finally:
+        sidecar.server.kill()

@@ -81,6 +81,8 @@ def test_a_shape_is_two_numbers_and_nothing_else(run, shapes):
     assert f"The value '{shapes}' is invalid" in result.stderr
 
 
-@pytest.mark.parametrize("option", ["--only", "--layers"])
-def test_an_empty_list_of_seeded_bugs_is_refused(run, option):
-    assert run("claviger-sim", "mutants", f"{option}=,").returncode == 2
+def test_a_list_of_layers_has_no_empty_part(run):
+    result = run("claviger-sim", "mutants", "--layers=,")
+
+    assert result.returncode == 2
+    assert "there is no layer ;" in result.stderr

@@ -86,6 +86,8 @@ struct CacheCommand: ParsableCommand {
             let server = CacheServer(
                 settings, client: client, descriptors: DescriptorLimit.raise(), logger: Logger(label: "cache"))
             let line = "the cache listens on \(settings.socket.path)"
+            let check = Task { [region] in await client.warnOfUnknownRegions(among: region) }
+            defer { check.cancel() }
             try await client.use { _ in try await Self.serve(server, saying: line) }
         }
 

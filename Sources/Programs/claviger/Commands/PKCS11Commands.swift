@@ -91,7 +91,7 @@ struct PKCS11Command: ParsableCommand {
             let place = try UnixSocketOptions(option: socket)
             try await federation.client(preferredRegions: region, jurisdictions: jurisdiction).use { client in
                 try await checkAccess(to: settings.tenant, by: client, logger: logger)
-                await warnOfUnknownRegions(client)
+                await client.warnOfUnknownRegions(among: region)
                 let server = TokenServer(
                     settings, pin: pin, socket: place, client: client,
                     sockets: DescriptorLimit.raise() - Self.reservedDescriptors,
@@ -128,17 +128,6 @@ struct PKCS11Command: ParsableCommand {
                 case .invalidRequest, .keyNotFound, .sovereigntyViolation: throw error
                 default: logger.warning("no keys can be listed now", metadata: [LogKey.errorReason: "\(error)"])
                 }
-            }
-        }
-
-        /// Such a name is not refused, because the daemon must still start after a region has been removed.
-        private func warnOfUnknownRegions(_ client: FailoverClient) async {
-            guard !region.isEmpty, let described = try? await client.describeFederation(timeout: Self.firstCallTimeout)
-            else { return }
-            let known = described.regions.map(\.name)
-            for name in region where !known.isEmpty && !known.contains(name) {
-                ServerOutput.complain(
-                    "warning: --region \(name) has no effect, because the topology has no such region")
             }
         }
 

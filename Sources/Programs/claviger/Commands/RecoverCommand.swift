@@ -112,8 +112,9 @@ struct RecoverCommand: AsyncParsableCommand {
             throw ValidationError("\(source.phrase) cannot be both used and discarded")
         }
         for text in replace {
-            let names = text.split(separator: "=").map(String.init)
-            guard names.count == 2, names[0] != names[1], orders.replacements[names[0]] == nil else {
+            let names = text.split(separator: "=", omittingEmptySubsequences: false).map(String.init)
+            guard names.count == 2, !names.contains(""), names[0] != names[1], orders.replacements[names[0]] == nil
+            else {
                 throw ValidationError("--replace: write OLD=NEW with the names of two nodes, and each lost node once")
             }
             orders.replacements[names[0]] = names[1]

@@ -53,6 +53,8 @@ struct HostileCommand: AsyncParsableCommand {
             throw ValidationError("--ports: peer excludes http, signatures, vault, kmip and pkcs11")
         }
         guard (1...10_000_000).contains(inputs) else { throw ValidationError("--inputs is from 1 to 10000000") }
+        // Nothing exceeds a bound that is no number.
+        guard longestCall > 0, growth > 0 else { throw ValidationError("--longest-call and --growth are above 0") }
         guard target != captured else { throw ValidationError("--target and --captured are two nodes") }
         guard federation.isOwn else { throw ValidationError("only a federation that is started here is attacked") }
     }
