@@ -154,10 +154,18 @@ package struct Migration: Sendable {
         let outcomes = try await Self.outcomes(of: names, by: mover) { progress(mount.source.path, $0, names.count) }
         var counts = MigrationReport.Mount(
             source: mount.source.path, target: mount.target, engine: mount.source.engine.rawValue, added: mount.isNew)
+        var shared: [Problem] = []
         for (name, outcome) in zip(names, outcomes) {
             counts.add(outcome)
-            for problem in outcome.problems { report.add(problem, at: mover.path(of: name)) }
+            for problem in outcome.problems {
+                if !problem.reason.isAlikeForAllKeys {
+                    report.add(problem, at: mover.path(of: name))
+                } else if !shared.contains(problem) {
+                    shared.append(problem)
+                }
+            }
         }
+        for problem in shared { report.add(problem, at: "\(mount.source.path)/") }
         report.mounts.append(counts)
     }
 

@@ -31,7 +31,10 @@ extension MigrationReport {
 
     private var verdict: String {
         let state = complete ? "complete" : "incomplete: \(problems.count.counted("problem"))"
-        return dryRun ? "Nothing was changed. The move would be \(state)." : "The move into \(tenant) is \(state)."
+        let sentence =
+            dryRun ? "Nothing was changed. The move would be \(state)." : "The move into \(tenant) is \(state)."
+        guard complete, notes.contains(where: \.reason.isLostFeature) else { return sentence }
+        return "\(sentence) Some features of its keys stay behind: check the notes before applications switch."
     }
 
     /// One paragraph for each reason, so that each remedy is printed once.

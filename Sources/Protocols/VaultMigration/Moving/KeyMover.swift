@@ -43,7 +43,8 @@ struct KeyMover: ItemMover {
         let exported = try await ExportedKey(name, in: mount.source.path, type: type, from: migration.source)
         let candidate = KeyPlan.Candidate(
             key: key, type: type, fingerprints: try exported.fingerprints(of: key.settings.floor...key.latestVersion),
-            source: source, encrypts: migration.options.encryptingKeys.contains("\(mount.source.path)/\(name)"))
+            source: source, encrypts: migration.options.encryptingKeys.contains("\(mount.source.path)/\(name)"),
+            placement: String(migration.tenant.prefix { $0 != "/" }))
         let plan = try KeyPlan(candidate, here: here)
         outcome.problems = plan.problems
         if here.hasKey {

@@ -15,6 +15,8 @@ struct KeyPlan {
         let source: Digest
         /// Whether the operator has named this RSA key for encrypting.
         let encrypts: Bool
+        /// The placement that it moves into.
+        let placement: String
 
         /// Whether a moved version is the same at the source, by material or else by date. Nil if neither can tell.
         func matches(_ moved: Claviger_V1_TransitKeyVersion) -> Bool? {
@@ -73,6 +75,10 @@ struct KeyPlan {
         if key.rotatesAutomatically, autoRotateSeconds == 0 {
             problems.append(Problem(.automaticRotation, "its auto_rotate_period does not move"))
         }
+        let encrypts = purpose == "encrypt"
+        problems +=
+            LostFeatures(key: key, type: candidate.type, encrypts: encrypts, placement: candidate.placement)
+            .problems
     }
 
     private mutating func planCreation(of candidate: Candidate, deleted: [Claviger_V1_TransitKeyVersion]) throws {
@@ -85,7 +91,6 @@ struct KeyPlan {
         settings = key.settings
         guard case .rsa = candidate.type else { return }
         purpose = candidate.encrypts ? "encrypt" : "sign"
-        if !candidate.encrypts { problems.append(Problem(.rsaForSigning, "it will sign and verify, and not encrypt")) }
     }
 
     private mutating func planUpdate(of here: Claviger_V1_TransitKey, from candidate: Candidate) throws {

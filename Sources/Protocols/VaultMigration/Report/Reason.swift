@@ -9,19 +9,36 @@ package enum Reason: String, CaseIterable, Encodable, Sendable {
     case nameTaken, otherSource, otherMaterial, otherPurpose, begunAnew, changedOnBothSides, otherDefaults
     case goneAtSource, goneHere, removedHere, deletedHere, unusableHere, notComparable
 
+    // What the source can do with a key that has moved, and Claviger cannot.
+    case rsaForSigning, rsaForEncrypting, rsaPadding, signatureOptions, olderVersions, longerCiphertexts, requestLimits
+    case certificates, keyAgreement, macKeySize, importedVersions, plaintextExport, plaintextBackup, automaticRotation
+
     // What no migration can move, or what only needs to be known.
-    case belowFloor, deletedVersions, changedHere, rsaForSigning, automaticRotation, plainSecrets
+    case belowFloor, deletedVersions, changedHere, plainSecrets
     case policies, logins, tokens, leases, identities, namespaces
 
     /// Whether a move with such a finding is complete nevertheless.
     package var isNote: Bool {
         switch self {
-        case .belowFloor, .deletedVersions, .changedHere, .rsaForSigning, .automaticRotation, .plainSecrets, .policies,
-            .logins, .tokens, .leases, .identities, .namespaces:
+        case .belowFloor, .deletedVersions, .changedHere, .plainSecrets, .policies, .logins, .tokens, .leases,
+            .identities, .namespaces:
             true
-        default: false
+        default: isLostFeature
         }
     }
+
+    /// Whether the finding is about a key that has moved, and with which some requests no longer work as before.
+    package var isLostFeature: Bool {
+        switch self {
+        case .rsaForSigning, .rsaForEncrypting, .rsaPadding, .signatureOptions, .olderVersions, .certificates,
+            .keyAgreement, .macKeySize, .importedVersions, .plaintextBackup, .automaticRotation:
+            true
+        default: isAlikeForAllKeys
+        }
+    }
+
+    /// Whether the report has the finding once for each mount, and not for each key.
+    var isAlikeForAllKeys: Bool { [.longerCiphertexts, .requestLimits, .plaintextExport].contains(self) }
 
     /// What the operator can do. The commands are for the source unless they begin with `claviger`.
     package var remedy: String {
@@ -86,6 +103,24 @@ package enum Reason: String, CaseIterable, Encodable, Sendable {
         case .changedHere: "Nothing is missing in Claviger. Do not change it at the source any more."
         case .rsaForSigning:
             "If the key encrypts, name it with --rsa-encrypt MOUNT/NAME when it first moves. Its purpose never changes."
+        case .rsaForEncrypting:
+            "If the key also signs, verify with its public key, or move it again with --mount SOURCE=TARGET."
+        case .rsaPadding:
+            "Before the switch, rewrap such ciphertexts at the source with decrypt_padding_scheme=pkcs1v15 and "
+                + "encrypt_padding_scheme=oaep, and change their writers to OAEP."
+        case .signatureOptions:
+            "Change signers that use these options. Verify their earlier signatures with the public key."
+        case .olderVersions: "Let clients omit key_version. The latest version encrypts and signs."
+        case .longerCiphertexts: "Before the writers switch, widen the columns and fields that store ciphertexts."
+        case .requestLimits: "Split larger batches, and encrypt larger values under a data key."
+        case .certificates: "Keep certificates in a secret, and make requests for them through PKCS #11."
+        case .keyAgreement: "If clients derive keys, create a key for that with `claviger key create`."
+        case .macKeySize: "Nothing needs to change unless a rule demands the longer key."
+        case .importedVersions:
+            "Import further versions at the source and migrate again, or rotate the key in Claviger. A policy that "
+                + "forbids rotateKey prevents rotations."
+        case .plaintextExport, .plaintextBackup:
+            "Change clients that fetch keys, and protect the keys with `claviger backup create`."
         case .automaticRotation:
             "Set auto_rotate_period in Claviger after the switch. Before, each side would add versions of its own."
         case .plainSecrets: "Change the readers' paths from MOUNT/PATH to MOUNT/data/PATH, as KV version 2 has them."

@@ -13,18 +13,24 @@ package struct SourceKey: Sendable {
 
     let typeName: String
     let isExportable: Bool
+    let allowsPlaintextBackup: Bool
+    let isImported: Bool
     let isConvergent: Bool
     let isDerived: Bool
     let derivation: String
     /// OpenBao keeps such a key, and refuses to use it.
     let isSoftDeleted: Bool
     let rotatesAutomatically: Bool
+    /// In bytes; zero unless the type is `hmac`.
+    let size: UInt32
     let latestVersion: UInt32
     /// The source has trimmed the versions below this one. It is at least 1.
     let oldestVersion: UInt32
     let settings: KeySettings
     /// Milliseconds since 1970, by version. Keys of the type `hmac` have no dates.
     let created: [UInt32: Int64]
+    /// The versions that have a certificate.
+    let certifiedVersions: [UInt32]
 
     /// Nil for a type that Claviger lacks.
     var type: KeyType? { Self.types[typeName] }
@@ -33,6 +39,9 @@ package struct SourceKey: Sendable {
         guard let typeName = fields["type"]?.text else { throw .malformed("type") }
         self.typeName = typeName
         isExportable = try fields.flag("exportable")
+        allowsPlaintextBackup = try fields.flag("allow_plaintext_backup")
+        isImported = try fields.flag("imported_key")
+        size = try fields.count("key_size")
         isConvergent = try fields.flag("convergent_encryption")
         isDerived = try fields.flag("derived")
         derivation = fields["kdf"]?.text ?? ""
@@ -46,6 +55,8 @@ package struct SourceKey: Sendable {
             allowsDeletion: try fields.flag("deletion_allowed"))
         guard settings.floor <= latestVersion else { throw .malformed("latest_version") }
         created = try Self.dates(of: fields["keys"] ?? .null)
+        let certified = (fields["keys"]?.members ?? []).filter { $0.value["certificate_chain"]?.text?.isEmpty == false }
+        certifiedVersions = certified.compactMap { UInt32($0.key) }
     }
 
     /// A symmetric version is its Unix time, and a key pair's version is an object.
