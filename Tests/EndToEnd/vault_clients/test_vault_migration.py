@@ -1,4 +1,4 @@
-"""Moves a real OpenBao into Claviger with `claviger migrate vault`."""
+"""Moves a real OpenBao, and HashiCorp's Vault, into Claviger with `claviger migrate vault`."""
 
 import base64
 import re
@@ -11,8 +11,9 @@ import pytest
 from aws_site import three_nodes
 from guide_snippets import substituted
 from vault_guide import needs_clients, reader_variables, snippets
+from vault_servers import HashiCorpVault, OpenBao
 from vault_site import VaultSite
-from vault_source import Migration, OpenBao, Source, encoded, reasons, relay, total
+from vault_source import Migration, Source, encoded, namespace, reasons, relay, total
 
 from local_federation import ROOT, wait_for
 from local_federation.federation import TRUST_DOMAIN
@@ -35,7 +36,7 @@ def openbao(vault_site):
 
 @pytest.fixture
 def source(openbao):
-    return openbao.namespace()
+    return namespace(openbao)
 
 
 @pytest.fixture
@@ -90,16 +91,19 @@ def protect_with_three_versions(source, key, **settings):
     return checks
 
 
-def test_everything_works_after_two_runs_and_the_end_of_the_source(vault):
+@pytest.mark.parametrize("program", [OpenBao, HashiCorpVault])
+def test_everything_works_after_two_runs_and_the_end_of_the_source(vault, program):
     site = vault.site
-    with OpenBao(vault) as server:
+    # ML-DSA is part of Vault Enterprise only.
+    signing_types = [kind for kind in SIGNING_TYPES if program is OpenBao or not kind.startswith("mldsa")]
+    with program(vault) as server:
         source = Source(server)
         source.post("sys/mounts/transit", {"type": "transit"})
         checks = protect_with_three_versions(source, "orders")
         checks += protect_with_three_versions(source, "Tenant.Rows", derived=True)
         checks += protect_with_three_versions(source, "webhooks", type="hmac", key_size=200)
         checks += protect_with_three_versions(source, "envelopes", type="rsa-2048")
-        for kind in SIGNING_TYPES:
+        for kind in signing_types:
             checks += protect_with_three_versions(source, kind, type=kind)
         trimmed = protect_with_three_versions(source, "trimmed")
         checks += [check for check in trimmed if check[0] == 3]
@@ -124,7 +128,8 @@ def test_everything_works_after_two_runs_and_the_end_of_the_source(vault):
             source.secret(name, f"canary-{name}-12")
         second = migration.report()
         assert second["complete"]
-        assert (total(second, "moved"), total(second, "versions"), total(second, "unchanged")) == (3, 3, 11)
+        assert (total(second, "moved"), total(second, "versions")) == (3, 3)
+        assert total(second, "unchanged") == 4 + len(signing_types)
         secrets = {name: metadata(source, name) for name in ("shop/all", "shop/ten")}
         keys = {name: source.get(f"transit/keys/{name}").data for name in ("orders", "Tenant.Rows", "trimmed")}
         old = encrypt(source, "orders", key_version=1)
@@ -312,6 +317,43 @@ def test_what_cannot_move_is_listed_and_the_rest_moves(source, vault, migration)
     assert total(migration.report("--mount", "transit"), "moved") == 2
 
 
+def test_every_run_names_the_features_that_stay_behind(vault):
+    with HashiCorpVault(vault) as server:
+        source = Source(server)
+        source.post("sys/mounts/transit", {"type": "transit"})
+        source.key("orders", versions=2, allow_plaintext_backup=True)
+        source.key("invoices")
+        source.key("cards", type="rsa-2048")
+        source.key("signer", type="ecdsa-p256")
+        source.key("webhooks", type="hmac", key_size=200)
+        padded = {"padding_scheme": "pkcs1v15"}
+        signed = {"input": MESSAGE, "hash_algorithm": "sha3-256"}
+        signature = source.post("transit/sign/signer", signed).data["signature"]
+        # Each of these works at the source.
+        lost = {
+            ("cards", "rsaPadding"): ("decrypt", {"ciphertext": encrypt(source, "cards", **padded), **padded}),
+            ("cards", "rsaForEncrypting"): ("sign", {"input": MESSAGE}),
+            ("signer", "signatureOptions"): ("verify", {"signature": signature, **signed}),
+            ("orders", "olderVersions"): ("encrypt", {"plaintext": MESSAGE, "key_version": 1}),
+        }
+        migration = Migration(source, vault)
+        first = migration.run("--rsa-encrypt", "transit/cards")
+        notes = migration.report()["notes"]
+        for (key, reason), (verb, body) in lost.items():
+            source.post(f"transit/{verb}/{key}", body)
+            vault.post(f"transit/{verb}/{key}", body).refused(400)
+            assert (f"transit/keys/{key}", reason) in reasons(notes)
+        plaintexts = [encoded("x" * length) for length in (80, 81, 82)]
+        growth = [
+            len(encrypt(vault, "orders", plaintext=text)) - len(encrypt(source, "orders", plaintext=text))
+            for text in plaintexts
+        ]
+    assert {("transit/keys/orders", "plaintextBackup"), ("transit/keys/webhooks", "macKeySize")} <= reasons(notes)
+    assert [note for note in notes if note["path"] == "transit/keys/invoices"] == []
+    assert first.code == 0 and "PKCS #1 v1.5" in first.text and "Some features of its keys stay behind" in first.text
+    assert max(growth) == 112 and first.text.count("112 characters longer") == 1
+
+
 def test_what_the_token_may_not_read_is_listed_and_arrives_later(source, vault, migration):
     source.key("orders")
     for name in ("open", "closed", "hidden/one"):
@@ -493,7 +535,7 @@ def test_what_only_claviger_has_taken_out_of_use_is_reported_as_that(source, vau
 
 
 def test_a_second_source_adds_nothing_to_the_items_of_the_first(openbao, source, vault, migration):
-    second = openbao.namespace()
+    second = namespace(openbao)
     source.key("orders")
     source.secret("db", "first")
     source.secret("only-first", "first")

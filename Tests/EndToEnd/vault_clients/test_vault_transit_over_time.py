@@ -2,7 +2,8 @@
 
 from restore_site import NODES, RestoreSite
 from vault_guide import needs_clients
-from vault_source import Migration, OpenBao, Source, encoded
+from vault_servers import OpenBao
+from vault_source import Migration, Source, encoded
 
 from local_federation import wait_for
 

@@ -1,4 +1,4 @@
-"""An OpenBao on loopback as the source of a migration, and a relay in front of it that can misbehave."""
+"""A server on loopback as the source of a migration, and a relay in front of it that can misbehave."""
 
 import base64
 import json
@@ -10,9 +10,10 @@ from dataclasses import dataclass
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from typing import Any
 
-from vault_site import BAO, Answer, Caller
+from vault_servers import DevelopmentServer, OpenBao
+from vault_site import Answer, Caller
 
-from local_federation import Result, Server, wait_for
+from local_federation import Result, wait_for
 from local_federation.commands import run_command
 
 # The status, the headers and the JSON body of an answer.
@@ -23,55 +24,11 @@ def encoded(text: str) -> str:
     return base64.b64encode(text.encode()).decode()
 
 
-class OpenBao:
-    """A development server with an audit device. `root` calls it with its root token."""
-
-    def __init__(self, neighbour: Caller, *, tls: bool = False) -> None:
-        site = neighbour.site
-        self.folder = site.folder / f"openbao-{secrets.token_hex(4)}"
-        self.folder.mkdir()
-        address = f"127.0.0.1:{site.federation.ports.reserve()}"
-        self.url = f"{'https' if tls else 'http'}://{address}"
-        self.token = f"root-{secrets.token_hex(8)}"
-        self.root = neighbour.with_token(self.token).at(self.url)
-        self.audit = self.folder / "audit.log"
-        (self.folder / "bao.hcl").write_text(f'audit "file" "file" {{ options {{ file_path = "{self.audit}" }} }}\n')
-        command = [str(BAO), "server", "-dev", "-dev-no-store-token", f"-dev-root-token-id={self.token}"]
-        command += [f"-dev-listen-address={address}", "-config=bao.hcl"]
-        if tls:
-            command += ["-dev-tls", f"-dev-tls-cert-dir={self.folder}"]
-        self.server = Server(command, log=self.folder / "log", environment=site.environment(url=self.url))
-
-    def __enter__(self) -> "OpenBao":
-        try:
-            self.server.start(is_ready=lambda: "Root Token" in self.server.log.read_text())
-        except BaseException:
-            self.server.kill()
-            raise
-        return self
-
-    def __exit__(self, *_: object) -> None:
-        self.server.kill()
-
-    def operations(self, policy: str) -> set[str]:
-        """Returns what the tokens with this policy have asked for, by the audit device."""
-        records = [json.loads(line) for line in self.audit.read_text().splitlines()]
-        return {each["request"]["operation"] for each in records if policy in each.get("auth", {}).get("policies", [])}
-
-    def namespace(self) -> "Source":
-        """Returns a new namespace with the mounts transit/ and secret/."""
-        source = Source(self, f"team-{secrets.token_hex(4)}")
-        self.root.post(f"sys/namespaces/{source.name}").ok()
-        source.post("sys/mounts/transit", {"type": "transit"})
-        source.mount_secrets("secret")
-        return source
-
-
 @dataclass(frozen=True)
 class Source:
-    """A namespace of an OpenBao. The empty name is the root namespace."""
+    """A namespace of a server. The empty name is the root namespace."""
 
-    server: OpenBao
+    server: DevelopmentServer
     name: str = ""
 
     def request(self, method: str, path: str, body: Any = None) -> Answer:
@@ -102,6 +59,15 @@ class Source:
     def token(self, policy: str) -> str:
         self.post("sys/policies/acl/limited", {"policy": policy})
         return str(self.post("auth/token/create", {"policies": ["limited"]}).auth["client_token"])
+
+
+def namespace(server: OpenBao) -> Source:
+    """Returns a new namespace with the mounts transit/ and secret/."""
+    source = Source(server, f"team-{secrets.token_hex(4)}")
+    server.root.post(f"sys/namespaces/{source.name}").ok()
+    source.post("sys/mounts/transit", {"type": "transit"})
+    source.mount_secrets("secret")
+    return source
 
 
 @dataclass(frozen=True)

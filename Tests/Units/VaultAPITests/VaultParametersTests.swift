@@ -30,6 +30,14 @@ struct VaultParametersTests {
         #expect(throws: VaultError.self) { try given.bytes("wrong") }
     }
 
+    @Test func `a malformed value is not read as another one`() throws {
+        let given = try parameters(#"{"versions": "1 2", "paths": " a b ,c", "flag": true, "null": null, "empty": ""}"#)
+        #expect(throws: VaultError.self) { try given.integers("versions") }
+        #expect(try given.texts("paths") == ["a b", "c"])
+        #expect(throws: VaultError.self) { try given.bytes("flag") }
+        #expect(["null", "empty", "flag", "absent"].map(given.isBlank) == [true, true, false, false])
+    }
+
     @Test(arguments: [#"{"a": canary}"#, #"["canary"]"#, #"{"a": "canary"}"#, #"{"canary": 1, "canary": 2}"#])
     func `no error quotes the body`(body: String) throws {
         let error = #expect(throws: VaultError.self) { try parameters(body).integer("a") }

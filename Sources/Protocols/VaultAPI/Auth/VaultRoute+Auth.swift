@@ -10,7 +10,10 @@ extension VaultRoute {
             VaultRoute(.read, "auth/token/lookup-self", name: "lookUpToken", action: .useToken, kind: .use) {
                 try await $0.lookUpToken(.own)
             },
-            VaultRoute(.write, "auth/token/create", name: "createToken", action: .useToken, kind: .shortWrite) {
+            VaultRoute(
+                .write, "auth/token/create", name: "createToken", action: .useToken, kind: .shortWrite,
+                fields: .newToken
+            ) {
                 try await $0.createToken()
             },
             VaultRoute(.write, "auth/token/create-orphan", name: "createToken", action: .useToken, kind: .use) { _ in

@@ -23,6 +23,7 @@ struct VaultRoute: Sendable {
     /// Names the audit record of a refusal that no service has recorded. Nil leaves no such record.
     let action: Action?
     let kind: Kind
+    let fields: VaultFields
     let exemptions: ServedOperation.Exemptions
     /// Throws `VaultError`, `VaultFailure` or `KMSError`.
     let run: @Sendable (VaultCall) async throws -> VaultReply
@@ -31,13 +32,14 @@ struct VaultRoute: Sendable {
     /// In `pattern`, `:name` stands for one segment, and a last `*name` for the rest of the path, which may be empty.
     init(
         _ method: VaultMethod, _ pattern: String, name: String, action: Action?, kind: Kind = .other,
-        exemptFrom exemptions: ServedOperation.Exemptions = [],
+        fields: VaultFields = [:], exemptFrom exemptions: ServedOperation.Exemptions = [],
         run: @escaping @Sendable (VaultCall) async throws -> VaultReply
     ) {
         self.name = name
         self.method = method
         self.action = action
         self.kind = kind
+        self.fields = fields
         self.exemptions = exemptions
         self.run = run
         self.pattern = pattern.split(separator: "/").map(String.init)

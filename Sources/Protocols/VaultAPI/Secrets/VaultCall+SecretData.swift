@@ -96,6 +96,9 @@ extension VaultCall {
     }
 
     private func readSecretVersion() async throws -> SecretReading {
+        guard !head.target.endsInSlash || self[capture: "path"].isEmpty else {
+            throw VaultError.invalid("a path that ends in '/' is a folder, which has no value")
+        }
         let version = try unsignedNumber("version", in: parameters) ?? 0
         return try await services.secrets.read(secretName(), version: version, in: context)
     }
@@ -103,7 +106,8 @@ extension VaultCall {
     private func secretValueAndCAS() throws(VaultError) -> (value: JSON, cas: UInt64?) {
         guard let data = try parameters.object("data") else { throw .invalid("no data provided") }
         guard let options = try parameters.object("options") else { return (data.json, nil) }
-        return (data.json, try unsignedNumber("cas", in: options))
+        // As in Vault, a blank one is zero: whoever names `cas` does not mean to overwrite unseen.
+        return (data.json, options.isBlank("cas") ? 0 : try unsignedNumber("cas", in: options))
     }
 
     /// No secret has a version below 1, so such a number counts as any other that it lacks.

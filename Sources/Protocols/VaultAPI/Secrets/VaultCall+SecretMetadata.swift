@@ -73,8 +73,8 @@ extension VaultCall {
             switch member.value {
             case .string(let text), .number(let text): entries.append(.init(name: member.key, value: text))
             case .bool(let value): entries.append(.init(name: member.key, value: String(value)))
-            case .null: continue
-            case .array, .object: throw .invalid("custom_metadata validation failed: its values must be strings")
+            case .null where isPatch: continue
+            case .null, .array, .object: throw .invalid("custom_metadata validation failed: its values must be strings")
             }
         }
         return SecretMetadata.Change(setting: entries, removing: isPatch ? given.json.namesOfNulls : nil)

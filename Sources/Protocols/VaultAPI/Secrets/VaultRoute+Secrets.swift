@@ -3,13 +3,17 @@ import KeyModel
 extension VaultRoute {
     /// The routes of KV version 2, relative to their mount.
     static let secrets: [VaultRoute] = [
-        VaultRoute(.read, "data/*path", name: "readSecret", action: .readSecret, kind: .use) {
+        VaultRoute(.read, "data/*path", name: "readSecret", action: .readSecret, kind: .use, fields: .secretData) {
             try await $0.readSecret()
         },
-        VaultRoute(.write, "data/*path", name: "writeSecret", action: .updateSecret, kind: .shortWrite) {
+        VaultRoute(
+            .write, "data/*path", name: "writeSecret", action: .updateSecret, kind: .shortWrite, fields: .secretData
+        ) {
             try await $0.writeSecret()
         },
-        VaultRoute(.patch, "data/*path", name: "patchSecret", action: .updateSecret) { try await $0.patchSecret() },
+        VaultRoute(.patch, "data/*path", name: "patchSecret", action: .updateSecret, fields: .secretData) {
+            try await $0.patchSecret()
+        },
         VaultRoute(.delete, "data/*path", name: "deleteSecret", action: .deleteSecret) {
             try await $0.deleteCurrentVersion()
         },
@@ -23,14 +27,18 @@ extension VaultRoute {
         VaultRoute(.write, "destroy/*path", name: "destroySecret", action: .destroySecret) {
             try await $0.destroyVersions()
         },
-        VaultRoute(.list, "metadata/*path", name: "listSecrets", action: .listSecrets) { try await $0.listSecrets() },
-        VaultRoute(.read, "metadata/*path", name: "describeSecret", action: .describeSecret) {
+        VaultRoute(.list, "metadata/*path", name: "listSecrets", action: .listSecrets, fields: .secretMetadata) {
+            try await $0.listSecrets()
+        },
+        VaultRoute(.read, "metadata/*path", name: "describeSecret", action: .describeSecret, fields: .secretMetadata) {
             try await $0.describeSecret()
         },
-        VaultRoute(.write, "metadata/*path", name: "configureSecret", action: .configureSecret) {
+        VaultRoute(.write, "metadata/*path", name: "configureSecret", action: .configureSecret, fields: .secretMetadata)
+        {
             try await $0.configureSecret(isPatch: false)
         },
-        VaultRoute(.patch, "metadata/*path", name: "configureSecret", action: .configureSecret) {
+        VaultRoute(.patch, "metadata/*path", name: "configureSecret", action: .configureSecret, fields: .secretMetadata)
+        {
             try await $0.configureSecret(isPatch: true)
         },
         VaultRoute(.delete, "metadata/*path", name: "destroySecret", action: .destroySecret) {
@@ -39,7 +47,7 @@ extension VaultRoute {
         VaultRoute(.read, "config", name: "describeSecret", action: .describeSecret) {
             try await $0.readSecretDefaults()
         },
-        VaultRoute(.write, "config", name: "configureSecret", action: .configureSecret) {
+        VaultRoute(.write, "config", name: "configureSecret", action: .configureSecret, fields: .secretDefaults) {
             try await $0.setSecretDefaults()
         },
     ]

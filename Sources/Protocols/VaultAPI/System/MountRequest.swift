@@ -19,6 +19,7 @@ struct MountRequest {
 
     /// A new mount has its lease times in the field `config`, and a tuning has them beside the other fields.
     init(_ fields: VaultParameters, config: VaultParameters) throws(VaultError) {
+        try VaultFields.mountConfiguration.check(config)
         for name in Self.unsupportedLists where try config.texts(name)?.allSatisfy(\.isEmpty) == false {
             throw .invalid("\(name) is not supported: leave it empty")
         }

@@ -17,7 +17,9 @@ extension VaultRoute {
     private static let mountRoutes = [
         VaultRoute(.read, "sys/mounts", name: "listMounts", action: .manageMounts) { try await $0.listMounts() },
         VaultRoute(.read, "sys/mounts/*path", name: "readMount", action: .useToken) { try await $0.readMount() },
-        VaultRoute(.write, "sys/mounts/*path", name: "writeMount", action: .manageMounts) { try await $0.writeMount() },
+        VaultRoute(.write, "sys/mounts/*path", name: "writeMount", action: .manageMounts, fields: .mount) {
+            try await $0.writeMount()
+        },
         VaultRoute(.delete, "sys/mounts/*path", name: "removeMount", action: .manageMounts) {
             try await $0.removeMount()
         },
@@ -27,7 +29,7 @@ extension VaultRoute {
         VaultRoute(.read, "sys/internal/ui/mounts/*path", name: "readMount", action: .useToken) {
             try await $0.preflight()
         },
-        VaultRoute(.write, "sys/capabilities-self", name: "capabilities", action: .useToken) {
+        VaultRoute(.write, "sys/capabilities-self", name: "capabilities", action: .useToken, fields: .capabilities) {
             try await $0.capabilities()
         },
     ]

@@ -15,7 +15,7 @@ extension VaultCall {
         let caller = try caller()
         var paths: [String] = []
         let asked = try parameters.texts("paths") ?? parameters.text("path").map { [$0] } ?? []
-        guard !asked.isEmpty else { throw VaultError.invalid("paths must be supplied") }
+        guard !asked.isEmpty, !asked.contains("") else { throw VaultError.invalid("paths must be supplied") }
         guard asked.count <= Self.maximumPaths, asked.allSatisfy({ $0.utf8.count <= VaultTarget.maximumPathBytes })
         else {
             throw VaultError.invalid(

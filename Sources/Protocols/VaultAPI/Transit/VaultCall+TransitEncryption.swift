@@ -37,6 +37,7 @@ extension VaultCall {
         guard withPlaintext || self[capture: "kind"] == "wrapped" else {
             throw VaultError.invalid("invalid path: a data key is 'plaintext' or 'wrapped'")
         }
+        try parameters.refuseBlank("bits")
         let bits = try parameters.integer("bits") ?? 256
         guard [128, 256, 512].contains(bits) else {
             throw VaultError.invalid("invalid bit length: use 128, 256 or 512")

@@ -12,7 +12,7 @@ extension VaultCall {
         let items = try TransitItems(of: parameters)
         let options = try signatureOptions()
         let results = try await transit.sign(
-            items.read(Self.input(of:)), options: options, version: parameters.version("key_version") ?? 0,
+            items.read(Self.inputToSign(of:)), options: options, version: parameters.version("key_version") ?? 0,
             with: transitKeyName(), in: context)
         return try items.reply(results) { signature in
             let text = VersionedText.text(of: signature, alphabet: options.isRaw ? .url : .standard)
@@ -42,6 +42,7 @@ extension VaultCall {
 
     func hmac() async throws -> VaultReply {
         let items = try TransitItems(of: parameters)
+        try parameters.refuseBlank("algorithm")
         let results = try await transit.hmac(
             items.read(Self.input(of:)), hash: hashAlgorithm(), version: parameters.version("key_version") ?? 0,
             with: transitKeyName(), in: context)
@@ -50,6 +51,7 @@ extension VaultCall {
 
     func hash() async throws -> VaultReply {
         let caller = try caller()
+        try parameters.refuseBlank("algorithm")
         let isHex = try isHexadecimal(byDefault: true)
         let sum = try await transit.digest(
             of: Self.input(of: parameters), hash: hashAlgorithm(), tenant: caller.tenant, placement: caller.placement,
@@ -61,6 +63,7 @@ extension VaultCall {
     func random() async throws -> VaultReply {
         var options = self[capture: "options"].split(separator: "/")[...]
         if let source = options.first, ["platform", "seal", "all"].contains(source) { options.removeFirst() }
+        if options.isEmpty { try parameters.refuseBlank("bytes") }
         let length = try options.isEmpty ? parameters.integer("bytes") ?? 32 : Int(options.joined(separator: "/"))
         guard let length else { throw VaultError.invalid("the path must end in a source or a number of bytes") }
         let isHex = try isHexadecimal(byDefault: false)
@@ -75,7 +78,15 @@ extension VaultCall {
 
     private static func input(of item: VaultParameters) throws(VaultError) -> [UInt8] {
         guard let bytes = try item.bytes("input") else { throw .invalid("missing input") }
+        _ = try item.version("key_version")
         return bytes
+    }
+
+    /// No signing key is derived, so a `context` has no effect once it is well-formed.
+    private static func inputToSign(of item: VaultParameters) throws(VaultError) -> [UInt8] {
+        try VaultFields.signature.check(item)
+        _ = try item.bytes("context")
+        return try input(of: item)
     }
 
     private static func messages(in items: TransitItems, field: String, alphabet: VersionedText.Alphabet)
@@ -83,7 +94,8 @@ extension VaultCall {
     {
         items.read { item throws(VaultError) in
             let proof = try VersionedText.parse(item.requiredText(field), as: field, alphabet: alphabet)
-            return SignedMessage(try input(of: item), proof: proof)
+            try VaultFields.signature.check(item)
+            return SignedMessage(field == "hmac" ? try input(of: item) : try inputToSign(of: item), proof: proof)
         }
     }
 
@@ -101,6 +113,7 @@ extension VaultCall {
     }
 
     private func signatureOptions() throws(VaultError) -> SignatureOptions {
+        try parameters.refuseBlank("marshaling_algorithm", "salt_length")
         var options = SignatureOptions()
         options.hash = try hashAlgorithm()
         options.isPrehashed = try parameters.bool("prehashed") ?? false
@@ -128,6 +141,7 @@ extension VaultCall {
     }
 
     private func isHexadecimal(byDefault: Bool) throws(VaultError) -> Bool {
+        try parameters.refuseBlank("format")
         switch try parameters.text("format") ?? "" {
         case "": return byDefault
         case "hex": return true

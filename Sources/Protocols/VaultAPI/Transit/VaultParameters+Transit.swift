@@ -14,10 +14,15 @@ extension VaultParameters {
 
     func binding() throws(VaultError) -> TransitBinding {
         guard try bytes("nonce")?.isEmpty ?? true else { throw .invalid("provided nonce not allowed for this key") }
-        guard ["", "oaep"].contains(try text("padding_scheme") ?? "") else {
-            throw .invalid("the only padding_scheme is oaep")
-        }
+        guard try text("iv") ?? "" == "" else { throw .invalid("iv is not supported: leave it empty") }
+        try requireOAEP()
         return TransitBinding(context: try bytes("context") ?? [], associatedData: try bytes("associated_data") ?? [])
+    }
+
+    func requireOAEP() throws(VaultError) {
+        for name in ["padding_scheme", "decrypt_padding_scheme", "encrypt_padding_scheme"] {
+            guard ["", "oaep"].contains(try text(name) ?? "") else { throw .invalid("the only \(name) is oaep") }
+        }
     }
 
     /// `auto_rotate_period` in milliseconds.
@@ -62,7 +67,8 @@ extension VaultParameters {
             throw VaultError.invalid(
                 "convergent encryption is not supported, with or without key derivation: look rows up by their HMAC")
         }
-        guard let name = try text("type"), !name.isEmpty else { return .aes256 }
+        try refuseBlank("type")
+        guard let name = try text("type") else { return .aes256 }
         return try TransitKeyType(named: name, parameterSet: text("parameter_set"))
     }
 

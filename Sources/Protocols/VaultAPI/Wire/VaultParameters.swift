@@ -50,6 +50,17 @@ package struct VaultParameters: Sendable {
         return text
     }
 
+    /// Whether the field is there, as `null` or as an empty string.
+    package func isBlank(_ name: String) -> Bool {
+        guard case .object(let members) = json, members.contains(where: { $0.key == name }) else { return false }
+        return json[name].map { $0.text == "" } ?? true
+    }
+
+    /// Throws for a blank field. Vault gives these fields their default only where they are absent.
+    package func refuseBlank(_ names: String...) throws(VaultError) {
+        if let name = names.first(where: isBlank) { throw .invalid("\(name) is empty: leave it out for its default") }
+    }
+
     /// A string that is not empty.
     package func requiredText(_ name: String) throws(VaultError) -> String {
         guard let text = try filledText(name) else { throw .invalid("missing \(name)") }
@@ -78,17 +89,22 @@ package struct VaultParameters: Sendable {
 
     /// Bytes in standard base64. An empty string is no bytes, and line breaks are skipped, as `base64` writes them.
     package func bytes(_ name: String) throws(VaultError) -> [UInt8]? {
+        // The word `true` happens to be base64.
+        if case .bool = json[name] { throw Self.wrongType(name, "a string in base64") }
         guard let text = try text(name) else { return nil }
         guard let bytes = [UInt8](base64: text) else { throw .invalid("failed to decode \(name) as base64") }
         return bytes
     }
 
-    /// A list, or one string with commas between the items.
+    /// A list, or one string with commas between the items. Only the spaces around an item are dropped.
     package func texts(_ name: String) throws(VaultError) -> [String]? {
         guard let value = json[name] else { return nil }
         guard case .array(let items) = value else {
             guard let text = Self.text(of: value) else { throw Self.wrongType(name, "a list") }
-            return text.split(separator: ",").map { item in String(item.filter { $0 != " " }) }
+            guard !text.isEmpty else { return [] }
+            return text.split(separator: ",", omittingEmptySubsequences: false).map { item in
+                String(item.drop { $0 == " " }.reversed().drop { $0 == " " }.reversed())
+            }
         }
         return try items.map { item throws(VaultError) in
             guard let text = Self.text(of: item) else { throw Self.wrongType(name, "a list of strings or numbers") }
@@ -98,7 +114,7 @@ package struct VaultParameters: Sendable {
 
     /// Whole numbers, in either form of `texts`.
     package func integers(_ name: String) throws(VaultError) -> [Int]? {
-        try texts(name)?.map { text throws(VaultError) in
+        try texts(name)?.filter { !$0.isEmpty }.map { text throws(VaultError) in
             guard let value = Int(text) else { throw Self.wrongType(name, "a list of whole numbers") }
             return value
         }

@@ -43,7 +43,7 @@ struct LostFeatures {
             return [
                 Problem(
                     .rsaForSigning,
-                    "it will sign and verify, and not encrypt: no ciphertext opens, with the padding OAEP or PKCS #1 v1.5"
+                    "it will sign and verify, and not encrypt: no ciphertext opens, of OAEP or of PKCS #1 v1.5"
                 ),
                 Problem(
                     .signatureOptions, "\(hashes), or with the hash none; salt_length=auto signs with a shorter salt"),
