@@ -289,6 +289,29 @@ def test_a_caller_finds_only_the_mounts_below_which_it_has_a_right(vault):
     user.post("sys/mounts/secret/tune", {"description": "x"}).refused(403)
 
 
+def test_a_refusal_is_the_same_whether_or_not_a_secret_or_a_mount_exists(vault):
+    vault.post("sys/mounts/hr", KV).ok()
+    vault.post("secret/data/layoffs", VALUE).ok()
+    nobody = vault.user("nobody")
+    for present, absent in [("secret/data/layoffs", "secret/data/nothing"), ("hr/data/a", "unknown/data/a")]:
+        assert nobody.post(present, VALUE).refused(403) == nobody.post(absent, VALUE).refused(403)
+    vault.get("unknown/data/a").refused(404, "no handler for route")
+
+
+def test_a_statement_for_one_transit_mount_opens_no_other(vault):
+    for mount in ("sops", "sops-prod"):
+        vault.post(f"sys/mounts/{mount}", {"type": "transit"}).ok()
+    sealed = vault.post("sops-prod/encrypt/main", PLAINTEXT).data
+    user = vault.user("dev")
+    user.allow(["use", "manage", "read"], keys={"tenant": vault.tenant, "mount": "sops"})
+    assert user.post("sops/decrypt/Main", user.post("sops/encrypt/Main", PLAINTEXT).data).data == PLAINTEXT
+    assert user.request("LIST", "sops/keys").data["keys"] == ["Main"]
+    assert user.get("sops/keys/unknown").status == 404
+    for path in ("sops-prod/decrypt/main", "sops-prod/keys/new", "transit/keys/sops-notes"):
+        user.post(path, sealed).refused(403)
+    assert list(user.get("sys/internal/ui/mounts").data["secret"]) == ["sops/"]
+
+
 def test_capabilities_follow_the_policies(vault):
     vault.post("sys/mounts/crypto", {"type": "transit"}).ok()
     vault.post("crypto/keys/Orders").ok()

@@ -131,8 +131,8 @@ extension SecretService {
         let other: Action = creates ? .updateSecret : .createSecret
         var allowed = core.permits(other, on: name.target, at: runtime, in: call.context) ? [other] : []
         call.record.action = likely.rawValue
-        let detail = "a secret without a version requires createSecret instead"
-        let denial = core.denial(of: .updateSecret, on: name.target, detail: detail, call: call)
+        let detail = "a secret that has a version requires updateSecret instead"
+        let denial = core.denial(of: .createSecret, on: name.target, detail: detail, call: call)
         do throws(KMSError) {
             try core.authorize(name.target, as: likely, concealedBy: denial, call: &call)
             allowed.append(likely)

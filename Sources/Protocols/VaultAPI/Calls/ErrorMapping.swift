@@ -41,7 +41,7 @@ extension VaultError {
             let other =
                 switch action {
                 case .encrypt, .decrypt: ", or for an RSA key the asymmetric one"
-                case .updateSecret where method == .write: ", or for a secret without a version createSecret"
+                case .createSecret: ", or for a secret that has a version updateSecret"
                 default: ""
                 }
             self = .denied("\(principal) lacks the right \(action.rawValue)\(other); see `claviger policy explain`")

@@ -33,7 +33,7 @@ struct MountRouter: Sendable {
         databaseRoutes = RouteTable(VaultRoute.databases, runner: runner)
     }
 
-    /// `stored` is the mount that holds the path, and `isConfirmed` says that a quorum was asked after the request came.
+    /// `stored` is the mount that holds the path. `isConfirmed` says that a quorum was asked after the request came.
     func destination(of target: VaultTarget, in stored: Mount?, for caller: VaultCaller, isConfirmed: Bool)
         throws(VaultError) -> Destination
     {
@@ -48,7 +48,8 @@ struct MountRouter: Sendable {
         guard let first = readings.first, !readings.contains(where: { isShown($0.mount, to: caller) }) else {
             throw .noRoute(target.path)
         }
-        return .route(first.match, first.mount)
+        let isStored = first.mount.path == stored?.path && first.mount.engine == stored?.engine
+        return .route(first.match, isStored ? stored : first.mount)
     }
 
     private func isShown(_ mount: Mount, to caller: VaultCaller, trying action: Action? = nil) -> Bool {

@@ -11,6 +11,9 @@ enum WordRules {
             if file.path.hasPrefix("Sources/"), line.has("survive"), line.contains(/survive [!=]= \./) {
                 return "ask what the goal covers, because equality misses the larger goals"
             }
+            if line.has("AccessTarget"), line.contains(/AccessTarget\([\w.$]+\.name, tags: [\w.$]+\.tags\)/) {
+                return "pass the key itself, because policies also select it by its mount"
+            }
             return nil
         }.map { file.finding(.calls, at: $0, $1) }
     }
