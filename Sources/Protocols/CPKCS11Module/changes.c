@@ -1,4 +1,4 @@
-// Creates and destroys objects. The daemon decides what a template means.
+// Creates, changes and destroys objects. The daemon decides what a template means.
 #include "module.h"
 
 #include <errno.h>
@@ -60,9 +60,9 @@ CK_RV C_GenerateKeyPair(CK_SESSION_HANDLE handle, const CK_MECHANISM *mechanism,
 }
 
 // Both replies below begin with the prefix of the references that are no longer valid.
-static CK_RV hide_replaced(reader *fields) {
+static CK_RV hide_replaced(reader *fields, CK_OBJECT_HANDLE destroyed) {
     reader prefix = take_field(fields);
-    objects_hide(prefix);
+    objects_hide(prefix, destroyed);
     return prefix.failed ? CKR_DEVICE_ERROR : CKR_OK;
 }
 
@@ -79,7 +79,7 @@ CK_RV C_CreateObject(CK_SESSION_HANDLE handle, const CK_ATTRIBUTE *attributes, C
     put_template(&request, attributes, count);
     if (result == CKR_OK) result = daemon_ask(REQUEST_CREATE, &request, &reply);
     reader fields = reading(&reply);
-    if (result == CKR_OK) result = hide_replaced(&fields);
+    if (result == CKR_OK) result = hide_replaced(&fields, 0);
     if (result == CKR_OK) result = object_store(&fields, object);
     return end_change(entered, &request, &reply, result);
 }
@@ -90,10 +90,34 @@ CK_RV C_DestroyObject(CK_SESSION_HANDLE handle, CK_OBJECT_HANDLE object) {
     if (result != CKR_OK) return result;
     buffer request = {0};
     buffer reply = {0};
+    if (entered->may_write && object_take_gone_along(object)) return session_leave(entered, CKR_OK);
     result = begin_change(entered, true, &request);
     if (result == CKR_OK) result = object_put_reference(object, &request);
     if (result == CKR_OK) result = daemon_ask(REQUEST_DESTROY, &request, &reply);
     reader fields = reading(&reply);
-    if (result == CKR_OK) result = hide_replaced(&fields);
+    if (result == CKR_OK) result = hide_replaced(&fields, object);
+    return end_change(entered, &request, &reply, result);
+}
+
+// The reply has all objects that have changed, because those of a pair share attributes.
+CK_RV C_SetAttributeValue(CK_SESSION_HANDLE handle, CK_OBJECT_HANDLE target, const CK_ATTRIBUTE *attributes,
+                          CK_ULONG count) {
+    session *entered;
+    CK_RV result = session_enter(handle, &entered);
+    if (result != CKR_OK) return result;
+    buffer request = {0};
+    buffer reply = {0};
+    result = check_template(attributes, count);
+    if (result == CKR_OK) result = begin_change(entered, true, &request);
+    if (result == CKR_OK) result = object_put_reference(target, &request);
+    if (result == CKR_OK && !token_has_revision_1()) result = CKR_ATTRIBUTE_READ_ONLY;
+    if (result == CKR_OK) put_template(&request, attributes, count);
+    if (result == CKR_OK) result = daemon_ask(REQUEST_SET_ATTRIBUTES, &request, &reply);
+    reader fields = reading(&reply);
+    for (uint64_t left = take_number(&fields, 4); result == CKR_OK && left > 0; left--) {
+        CK_OBJECT_HANDLE changed = 0;
+        result = object_store(&fields, &changed);
+    }
+    if (result == CKR_OK && fields.failed) result = CKR_DEVICE_ERROR;
     return end_change(entered, &request, &reply, result);
 }

@@ -14,8 +14,8 @@
     MISSING(C_EncryptUpdate) MISSING(C_EncryptFinal) BUILT(C_DecryptInit) BUILT(C_Decrypt) BUILT(C_DecryptUpdate) \
     BUILT(C_DecryptFinal) MISSING(C_DigestInit) MISSING(C_Digest) MISSING(C_DigestUpdate) MISSING(C_DigestKey) \
     MISSING(C_DigestFinal) BUILT(C_SignInit) BUILT(C_Sign) BUILT(C_SignUpdate) BUILT(C_SignFinal) \
-    MISSING(C_SignRecoverInit) MISSING(C_SignRecover) MISSING(C_VerifyInit) MISSING(C_Verify) \
-    MISSING(C_VerifyUpdate) MISSING(C_VerifyFinal) MISSING(C_VerifyRecoverInit) MISSING(C_VerifyRecover) \
+    MISSING(C_SignRecoverInit) MISSING(C_SignRecover) BUILT(C_VerifyInit) BUILT(C_Verify) \
+    BUILT(C_VerifyUpdate) BUILT(C_VerifyFinal) MISSING(C_VerifyRecoverInit) MISSING(C_VerifyRecover) \
     MISSING(C_DigestEncryptUpdate) MISSING(C_DecryptDigestUpdate) MISSING(C_SignEncryptUpdate) \
     MISSING(C_DecryptVerifyUpdate) MISSING(C_GenerateKey) BUILT(C_GenerateKeyPair) MISSING(C_WrapKey) \
     MISSING(C_UnwrapKey) MISSING(C_DeriveKey) BUILT(C_SeedRandom) BUILT(C_GenerateRandom) \

@@ -38,6 +38,9 @@ static const mechanism_row *find_row(CK_ULONG type) {
     return NULL;
 }
 
+// Whatever signs also verifies.
+static CK_ULONG uses_of(const mechanism_row *row) { return row->use == CKF_SIGN ? CKF_SIGN | CKF_VERIFY : row->use; }
+
 // The length of the digest if the hash is of SHA-2 and the mask function uses the same one, and otherwise zero.
 static CK_ULONG digest_size(CK_ULONG hash, CK_ULONG mask_function) {
     if (hash == CKM_SHA256 && mask_function == CKG_MGF1_SHA256) return 32;
@@ -79,7 +82,7 @@ static bool is_pure_eddsa(const CK_MECHANISM *mechanism) {
 CK_RV method_read(const CK_MECHANISM *mechanism, CK_ULONG use, method *result) {
     if (!mechanism) return CKR_ARGUMENTS_BAD;
     const mechanism_row *row = find_row(mechanism->type);
-    if (!row || row->use != use) return CKR_MECHANISM_INVALID;
+    if (!row || !(uses_of(row) & use)) return CKR_MECHANISM_INVALID;
     *result = (method){.type = row->type, .key_type = row->key_type, .hash = row->hash, .hashes_input = row->hash != 0};
     bool is_valid = false;
     switch (row->parameters) {
@@ -110,7 +113,7 @@ CK_RV C_GetMechanismInfo(CK_SLOT_ID slot, CK_ULONG type, CK_MECHANISM_INFO *info
     const mechanism_row *row = find_row(type);
     if (!row) return CKR_MECHANISM_INVALID;
     // CKF_HW says that the work happens outside the library. Some programs ignore mechanisms without it.
-    CK_ULONG flags = CKF_HW | row->use;
+    CK_ULONG flags = CKF_HW | (token_has_revision_1() ? uses_of(row) : row->use);
     CK_ULONG curve_flags = flags | CKF_EC_F_P | CKF_EC_NAMEDCURVE | CKF_EC_UNCOMPRESS;
     switch (row->key_type) {
     case CKK_RSA: *info = (CK_MECHANISM_INFO){.smallest_key = 2048, .largest_key = 4096, .flags = flags}; break;

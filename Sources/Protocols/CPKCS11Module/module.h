@@ -85,6 +85,9 @@ typedef enum {
     REQUEST_GENERATE_PAIR,
     REQUEST_CREATE,
     REQUEST_DESTROY,
+    // These require a daemon of revision 1.
+    REQUEST_SET_ATTRIBUTES,
+    REQUEST_VERIFY,
 } request_kind;
 
 // Sends a request, and clears it. Without a reply it connects again until its time is over.
@@ -99,6 +102,8 @@ void connections_close(bool is_forked);
 
 // Fails unless the daemon has answered once since C_Initialize.
 CK_RV token_check_present(void);
+// Whether the daemon changes attributes and verifies, which that of release 0.3 does not.
+bool token_has_revision_1(void);
 void token_forget(void);
 
 // login.c
@@ -129,7 +134,7 @@ CK_RV method_read(const CK_MECHANISM *mechanism, CK_ULONG use, method *result);
 
 // operations.c
 
-// A signature or a decryption between its first and its last call.
+// A signature, a verification or a decryption between its first and its last call.
 typedef struct {
     bool is_active;
     bool has_parts;
@@ -162,6 +167,7 @@ typedef struct session {
     buffer found;
     size_t found_offset;
     operation signing;
+    operation verifying;
     operation decrypting;
 } session;
 
@@ -173,14 +179,17 @@ void sessions_count(CK_ULONG *all, CK_ULONG *writing);
 
 // objects.c
 
-// Reads one object of a reply. An object that was seen before keeps its handle.
+// Reads one object of a reply. An object that was seen before keeps its handle, and gets the new attributes.
 CK_RV object_store(reader *source, CK_OBJECT_HANDLE *handle);
 // Writes the daemon's reference to the object as a field.
 CK_RV object_put_reference(CK_OBJECT_HANDLE handle, buffer *target);
-// Checks that the key has this type and allows the use, which is CKA_SIGN or CKA_DECRYPT. Then it fills in `work`.
+// Checks that the key has this type and allows the use, such as CKA_SIGN. Then it fills in `work`.
 CK_RV object_lend_key(CK_OBJECT_HANDLE handle, CK_ULONG use, operation *work);
-// Invalidates the handles of all objects whose references begin so.
-void objects_hide(reader prefix);
+// Invalidates the handles of all objects whose references begin so. `destroyed` is the one that the host has named, or
+// zero. The others have gone with that one.
+void objects_hide(reader prefix, CK_OBJECT_HANDLE destroyed);
+// Whether the object has gone with another one. The answer is true only once, as the destruction of an object is.
+bool object_take_gone_along(CK_OBJECT_HANDLE handle);
 // Locked. A later search gives the private objects new handles.
 void objects_forget_private(void);
 void objects_forget(void);

@@ -1,18 +1,22 @@
-// Keeps the objects that the daemon has described, and gives them handles. An object never changes.
+// Keeps the objects that the daemon has described, and gives them handles. Each search renews their attributes.
 #include "module.h"
 
 enum { MAXIMUM_OBJECTS = 1 << 18, BUCKETS = 4096 };
+
+// Programs destroy both keys of a pair one after the other, so it matters whether an object has gone with another.
+typedef enum { PRESENT, GONE_ALONG, GONE } object_state;
 
 typedef struct object {
     // The next objects whose reference, and whose handle, fall into the same bucket.
     struct object *next_by_reference;
     struct object *next_by_handle;
     CK_OBJECT_HANDLE handle;
-    bool is_hidden;
+    object_state state;
     size_t block_size;
-    // Both point into `bytes`.
+    CK_BYTE *attributes;
+    size_t attributes_size;
+    // It points into `bytes`.
     reader reference;
-    reader attributes;
     CK_BYTE bytes[];
 } object;
 
@@ -34,7 +38,7 @@ static object **bucket_of(reader reference) {
 
 // The result is `failed` if the object lacks the attribute.
 static reader attribute_of(const object *owner, CK_ULONG type) {
-    reader rest = owner->attributes;
+    reader rest = {.bytes = owner->attributes, .size = owner->attributes_size};
     for (uint64_t left = take_number(&rest, 4); left > 0 && !rest.failed; left--) {
         CK_ULONG found = take_number(&rest, 8);
         reader value = take_field(&rest);
@@ -55,11 +59,14 @@ static bool has_number(const object *owner, CK_ULONG type, CK_ULONG number) {
 static bool is_private(const object *candidate) { return has_number(candidate, CKA_CLASS, CKO_PRIVATE_KEY); }
 
 // Locked.
-static const object *find(CK_OBJECT_HANDLE handle) {
-    const object *found = by_handle[handle % BUCKETS];
+static object *find_in_state(CK_OBJECT_HANDLE handle, object_state state) {
+    object *found = by_handle[handle % BUCKETS];
     while (found && found->handle != handle) found = found->next_by_handle;
-    return found && found->is_hidden ? NULL : found;
+    return found && found->state == state ? found : NULL;
 }
+
+// Locked.
+static const object *find(CK_OBJECT_HANDLE handle) { return find_in_state(handle, PRESENT); }
 
 // Locked.
 static const object *find_visible(CK_OBJECT_HANDLE handle) {
@@ -67,9 +74,9 @@ static const object *find_visible(CK_OBJECT_HANDLE handle) {
     return found && is_private(found) && !login_is_active() ? NULL : found;
 }
 
-// Locked.
-static object *add(reader reference, reader attributes, size_t block_size) {
-    object *added = object_count < MAXIMUM_OBJECTS ? malloc(sizeof *added + reference.size + attributes.size) : NULL;
+// Locked. The object has no attributes yet.
+static object *add(reader reference) {
+    object *added = object_count < MAXIMUM_OBJECTS ? malloc(sizeof *added + reference.size) : NULL;
     if (!added) return NULL;
     last_handle++;
     object **bucket = bucket_of(reference);
@@ -77,12 +84,9 @@ static object *add(reader reference, reader attributes, size_t block_size) {
         .next_by_reference = *bucket,
         .next_by_handle = by_handle[last_handle % BUCKETS],
         .handle = last_handle,
-        .block_size = block_size,
         .reference = {.bytes = added->bytes, .size = reference.size},
-        .attributes = {.bytes = added->bytes + reference.size, .size = attributes.size},
     };
     memcpy(added->bytes, reference.bytes, reference.size);
-    memcpy(added->bytes + reference.size, attributes.bytes, attributes.size);
     *bucket = added;
     by_handle[last_handle % BUCKETS] = added;
     object_count++;
@@ -94,19 +98,27 @@ CK_RV object_store(reader *source, CK_OBJECT_HANDLE *handle) {
     size_t block_size = take_number(source, 4);
     reader attributes = take_field(source);
     if (source->failed || reference.size == 0) return CKR_DEVICE_ERROR;
+    CK_BYTE *copy = malloc(attributes.size + 1);
+    if (!copy) return CKR_HOST_MEMORY;
+    memcpy(copy, attributes.bytes, attributes.size);
     library_lock();
     CK_RV result = library_is_initialized() ? CKR_OK : CKR_CRYPTOKI_NOT_INITIALIZED;
     object *stored = *bucket_of(reference);
     while (stored && !(stored->reference.size == reference.size && begins_with(stored->reference, reference))) {
         stored = stored->next_by_reference;
     }
-    if (!stored && result == CKR_OK) stored = add(reference, attributes, block_size);
+    if (!stored && result == CKR_OK) stored = add(reference);
     if (stored) {
         // The destruction may have been cancelled, or the certificate stored again.
-        stored->is_hidden = false;
+        stored->state = PRESENT;
+        stored->block_size = block_size;
+        free(stored->attributes);
+        stored->attributes = copy;
+        stored->attributes_size = attributes.size;
         *handle = stored->handle;
-    } else if (result == CKR_OK) {
-        result = CKR_HOST_MEMORY;
+    } else {
+        free(copy);
+        if (result == CKR_OK) result = CKR_HOST_MEMORY;
     }
     library_unlock();
     return result;
@@ -124,7 +136,7 @@ CK_RV object_put_reference(CK_OBJECT_HANDLE handle, buffer *target) {
 static CK_RV check_key(const object *key, CK_ULONG use, CK_ULONG key_type) {
     const CK_BBOOL yes = 1;
     if (!key || attribute_of(key, CKA_KEY_TYPE).failed) return CKR_KEY_HANDLE_INVALID;
-    if (!login_is_active()) return CKR_USER_NOT_LOGGED_IN;
+    if (use != CKA_VERIFY && !login_is_active()) return CKR_USER_NOT_LOGGED_IN;
     if (!has_number(key, CKA_KEY_TYPE, key_type)) return CKR_KEY_TYPE_INCONSISTENT;
     return has_value(key, use, &yes, sizeof yes) ? CKR_OK : CKR_KEY_FUNCTION_NOT_PERMITTED;
 }
@@ -133,7 +145,7 @@ CK_RV object_lend_key(CK_OBJECT_HANDLE handle, CK_ULONG use, operation *work) {
     library_lock();
     const object *key = find(handle);
     // A logout may be what has ended a handle, and the login is then the host's next step.
-    bool lacks_login = !key && handle > 0 && handle <= last_handle && !login_is_active();
+    bool lacks_login = use != CKA_VERIFY && !key && handle > 0 && handle <= last_handle && !login_is_active();
     CK_RV result = lacks_login ? CKR_USER_NOT_LOGGED_IN : check_key(key, use, work->method.key_type);
     if (result == CKR_OK) {
         put_bytes(&work->key, key->reference.bytes, key->reference.size);
@@ -143,14 +155,23 @@ CK_RV object_lend_key(CK_OBJECT_HANDLE handle, CK_ULONG use, operation *work) {
     return work->key.failed ? CKR_HOST_MEMORY : result;
 }
 
-void objects_hide(reader prefix) {
+void objects_hide(reader prefix, CK_OBJECT_HANDLE destroyed) {
     library_lock();
     for (size_t bucket = 0; bucket < BUCKETS; bucket++) {
         for (object *each = by_handle[bucket]; each; each = each->next_by_handle) {
-            if (begins_with(each->reference, prefix)) each->is_hidden = true;
+            if (each->state != PRESENT || !begins_with(each->reference, prefix)) continue;
+            each->state = destroyed == 0 || each->handle == destroyed ? GONE : GONE_ALONG;
         }
     }
     library_unlock();
+}
+
+bool object_take_gone_along(CK_OBJECT_HANDLE handle) {
+    library_lock();
+    object *found = find_in_state(handle, GONE_ALONG);
+    if (found) found->state = GONE;
+    library_unlock();
+    return found != NULL;
 }
 
 // Locked.
@@ -171,6 +192,7 @@ static void forget(bool only_private) {
                 place = &each->next_by_handle;
             } else {
                 *place = each->next_by_handle;
+                free(each->attributes);
                 free(each);
                 object_count--;
             }
@@ -228,20 +250,7 @@ CK_RV C_GetObjectSize(CK_SESSION_HANDLE handle, CK_OBJECT_HANDLE target, CK_ULON
     if (!size) return session_leave(entered, CKR_ARGUMENTS_BAD);
     library_lock();
     const object *found = find_visible(target);
-    if (found) *size = found->attributes.size;
+    if (found) *size = found->attributes_size;
     library_unlock();
     return session_leave(entered, found ? CKR_OK : CKR_OBJECT_HANDLE_INVALID);
-}
-
-CK_RV C_SetAttributeValue(CK_SESSION_HANDLE handle, CK_OBJECT_HANDLE target, const CK_ATTRIBUTE *attributes,
-                          CK_ULONG count) {
-    session *entered;
-    CK_RV result = session_enter(handle, &entered);
-    if (result != CKR_OK) return result;
-    if (!attributes && count > 0) return session_leave(entered, CKR_ARGUMENTS_BAD);
-    CK_RV refusal = entered->may_write ? CKR_ATTRIBUTE_READ_ONLY : CKR_SESSION_READ_ONLY;
-    library_lock();
-    result = find_visible(target) ? refusal : CKR_OBJECT_HANDLE_INVALID;
-    library_unlock();
-    return session_leave(entered, result);
 }

@@ -8,6 +8,7 @@ static CK_ULONG session_count;
 
 static void destroy(session *closed) {
     operation_end(&closed->signing);
+    operation_end(&closed->verifying);
     operation_end(&closed->decrypting);
     buffer_clear(&closed->found);
     pthread_mutex_destroy(&closed->lock);

@@ -6,6 +6,7 @@ static const CK_VERSION release = {0, 4};
 // Locked.
 static struct {
     bool is_known;
+    uint64_t revision;
     CK_BYTE label[32];
     CK_BYTE serial_number[16];
 } token;
@@ -17,11 +18,7 @@ static void fill(CK_BYTE *target, size_t size, const void *text, size_t length) 
 
 #define FILL(target, text) fill(target, sizeof(target), text, strlen(text))
 
-CK_RV token_check_present(void) {
-    library_lock();
-    bool is_known = token.is_known;
-    library_unlock();
-    if (is_known) return CKR_OK;
+static CK_RV ask_for_token(void) {
     buffer request = {0};
     buffer reply = {0};
     CK_RV result = daemon_ask(REQUEST_DESCRIBE_TOKEN, &request, &reply);
@@ -29,20 +26,44 @@ CK_RV token_check_present(void) {
     reader label = take_field(&fields);
     reader serial_number = take_field(&fields);
     if (result == CKR_OK && fields.failed) result = CKR_DEVICE_ERROR;
+    // The reply of release 0.3 ends here, which reads as zero.
+    uint64_t revision = take_number(&fields, 4);
     if (result == CKR_OK) {
         library_lock();
         fill(token.label, sizeof token.label, label.bytes, label.size);
         fill(token.serial_number, sizeof token.serial_number, serial_number.bytes, serial_number.size);
         token.is_known = true;
+        token.revision = revision;
         library_unlock();
     }
     buffer_clear(&reply);
     return result;
 }
 
+CK_RV token_check_present(void) {
+    library_lock();
+    bool is_known = token.is_known;
+    library_unlock();
+    return is_known ? CKR_OK : ask_for_token();
+}
+
+static uint64_t known_revision(void) {
+    library_lock();
+    uint64_t revision = token.revision;
+    library_unlock();
+    return revision;
+}
+
+// An older daemon is asked again, because a host outlives its upgrade.
+bool token_has_revision_1(void) {
+    if (known_revision() == 0) ask_for_token();
+    return known_revision() >= 1;
+}
+
 void token_forget(void) {
     library_lock();
     token.is_known = false;
+    token.revision = 0;
     library_unlock();
 }
 

@@ -88,6 +88,7 @@ package struct InMemoryKeyTable: KeyTable, Equatable, Sendable {
     package var resources: [Resource] { resourceRows.rows }
     package func resource(_ id: ResourceID) -> Resource? { resourceRows[id] }
     package func resources(of kind: ResourceKindNumber) -> [Resource] { resources.filter { $0.id.kind == kind } }
+    package func claims(on label: PairLabel) -> [Resource] { resources.filter { PairLabel(claimedBy: $0) == label } }
     package mutating func put(_ resource: Resource) { resourceRows[resource.id] = resource }
     package mutating func removeResource(_ id: ResourceID) { resourceRows[id] = nil }
     package func resourceGeneration() -> UInt64 { lastResourceGeneration }

@@ -46,6 +46,7 @@ struct ReasonNameTests {
             ReasonName.placementNotFound: .notFound(.placement),
             ReasonName.plaintextServedAt: .plaintextServedAt(endpoints: []),
             ReasonName.topologyUnreadable: .topologyUnreadable,
+            ReasonName.upgradeRequired: .upgradeRequired,
         ]
         for (name, reason) in sent { #expect(reason.nameForCallers == name) }
     }

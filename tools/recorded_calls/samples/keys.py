@@ -83,6 +83,22 @@ def _certificate_to_remove(scene: Scene) -> Fields:
     return {"name": scene.key("sign").name}
 
 
+def _pair_to_change(scene: Scene) -> Fields:
+    name = scene.new_name()
+    scene.prepare("CreateKeyPair", key={"name": name, "algorithm": "ed25519"})
+    return {"name": name, "label": name.encode()}
+
+
+def _new_issuer(scene: Scene, name: str) -> Fields:
+    return {"issuer": {"name": name, "certificate": certificate(scene.site.recipient)}}
+
+
+def _stored_issuer(scene: Scene) -> Fields:
+    name = scene.new_name()
+    scene.prepare("AddIssuerCertificate", **_new_issuer(scene, name))
+    return {"name": name}
+
+
 USES = {
     "Encrypt": Sample(Names.KEY_WITH_PURPOSE, _encryption, {"plaintext": b""}),
     "Decrypt": Sample(Names.KEY, _decryption, {"context": CONTEXT * 2}),
@@ -135,6 +151,23 @@ KEYS = {
     ),
     "SetKeyCertificate": Sample(Names.KEY_WITH_PURPOSE, _certificate, {"certificate": b"junk"}),
     "RemoveKeyCertificate": Sample(Names.KEY, _certificate_to_remove, {"expected_sha256": b"junk"}),
+    "CreateLabelledKeyPair": Sample(
+        Names.NEW_KEY,
+        lambda s: {"key": {"name": s.new_name(), "algorithm": "ed25519"}, "attributes": {"unmodifiable": True}},
+        {"attributes": {"label": bytes(1025)}},
+    ),
+    "FindKeyPair": Sample(
+        Names.PLACEMENT, lambda s: {"tenant": f"{s.placement}/{TENANT}", "label": b"Web"}, {"label": bytes(2000)}
+    ),
+    "ChangeKeyPair": Sample(Names.KEY, _pair_to_change, {"object_id": bytes(256)}),
+    "AddIssuerCertificate": Sample(
+        Names.NEW_KEY, lambda s: _new_issuer(s, s.new_name()), {"issuer": {"certificate": b"junk"}}
+    ),
+    "ChangeIssuerCertificate": Sample(Names.KEY, _stored_issuer, {"label": bytes(1025)}),
+    "RemoveIssuerCertificate": Sample(Names.KEY, _stored_issuer),
+    "ListIssuerCertificates": Sample(
+        Names.PLACEMENT, lambda s: {"prefix": f"{s.placement}/{TENANT}/", "page_size": 2}, {"page_token": "junk"}
+    ),
     "DeactivateKey": _change(reason="retired", flaw=_LONG_REASON),
     "CompromiseKey": _change(reason="leaked", flaw=_LONG_REASON),
     "ScheduleDestruction": _change(days=10, flaw={"days": 3}),

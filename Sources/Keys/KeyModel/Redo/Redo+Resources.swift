@@ -26,7 +26,7 @@ package enum ResourceRole: Sendable {
         "key-policy": .restriction, "kv-config": .restriction, "kv-rule": .restriction, "cluster-records": .restriction,
         "revoked-name": .revocation, "lifted-name": .bookkeeping,
         "description": .label, "mount": .label, "partner-index": .label, "kv-schedule": .label,
-        "key-certificate": .label,
+        "key-certificate": .label, "pair-attributes": .label, "issuer-certificate": .label,
         "kv-secret": .data, "kv-value": .data, "kv-metadata": .data, "kv-receipt": .data, "object-id": .data,
     ]
 

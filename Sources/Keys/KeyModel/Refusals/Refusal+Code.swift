@@ -25,6 +25,7 @@ extension Refusal.Reason {
             .invalidRequest
         case .keyNeverRotates, .preActiveKeyCannotRotate, .statePreActive, .nothingToActivate: .invalidKeyState
         case .objectNameTaken: .alreadyExists
+        case .labelTaken: .alreadyExists
         case .partnerUnknown, .partnerTakesNoKeys, .unpublishableActions, .leaseOutOfRange, .malformedPull,
             .sourceOutsidePartner:
             .invalidRequest

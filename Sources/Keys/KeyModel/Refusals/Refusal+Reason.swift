@@ -444,6 +444,9 @@ extension Refusal {
         case keyNotCacheable = 2641
         case versionStillCached = 2642
 
+        // Labels of key pairs
+        case labelTaken = 2660
+
         // Other histories
         case malformedSource = 2700
         case noSuchSource = 2701

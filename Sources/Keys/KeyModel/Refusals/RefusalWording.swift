@@ -20,6 +20,7 @@ enum RefusalWording {
             "max_versions must be from 0 to {0}, and delete_version_after must be from 0 to 100 years",
         .cacheAgeOutOfRange: "a cache policy has a maximum age of 1 second to 24 hours",
         .keyNotCacheable: "{0} makes no data keys, so it has no cache policy: that requires an aes-256 key",
+        .labelTaken: "another key of tenant {0} has this label: choose another one, or relabel that key first",
         .malformedSource: "the description of a remnant or a backup is malformed",
         .noSuchSource:
             "the placement has no record of {0} with this digest: run `claviger recover` to list its sources",

@@ -50,6 +50,8 @@ package struct ResourceKind: Hashable, Sendable {
         ResourceKind(46, "lease-renewal", level: 5, [.backedUp, .inMemory]),
         ResourceKind(60, "revoked-name", level: 6, [.backedUp, .inMemory]),
         ResourceKind(61, "lifted-name", level: 6, [.backedUp, .inMemory]),
+        ResourceKind(70, "pair-attributes", level: 6, [.backedUp, .restoredWithTenant, .inMemory, .attachedToKey]),
+        ResourceKind(71, "issuer-certificate", level: 6, [.backedUp, .restoredWithTenant, .inMemory]),
     ]
 
     /// How replication treats the resources of a kind.

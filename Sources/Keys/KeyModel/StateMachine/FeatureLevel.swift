@@ -57,6 +57,8 @@ package enum FeatureLevel {
     package static let awsSchedulesAndGrants = markedHistories
     /// Revocations of names that only one placement stores.
     package static let revokedNames = markedHistories
+    /// Labels and other attributes of key pairs, labels of certificates, and the certificates of issuers.
+    package static let pairLabels = markedHistories
     /// The newest behaviour which this program knows.
     package static let highest = markedHistories
 

@@ -4,6 +4,7 @@ extension KeyStateMachine {
         _ changes: [ResourceChange], now: Int64, in table: inout Table
     ) throws(Refusal) -> CommandOutcome {
         let batch = try ResourceBatch(changes, now: now, in: &table)
+        try checkLabelsAreFree(in: changes, &table)
         if batch.addsIrreplaceableData { noteNewData(in: &table) }
         return .resources(generation: batch.write(to: &table))
     }
@@ -57,6 +58,7 @@ extension KeyStateMachine {
             let kind = try table.resourceCatalog.kind(id.kind, atLevel: table.featureLevel())
             guard kind.has(.attachedToKey) else { throw Refusal(.malformedResource, .name(kind.name), .name(id.path)) }
         }
+        try checkLabelsAreFree(in: changes, &table)
         try ResourceBatch(changes, now: now, in: &table).write(to: &table)
     }
 

@@ -69,7 +69,8 @@ extension KeyStateMachine {
         let epoch = table.epochStatus().current
         let added = kept.map { change in
             guard case .put(let resource, let expected) = change else { return change }
-            let put = ResourceChange.put(restoredReceipt(resource, under: epoch), expectedGeneration: expected)
+            let fitting = withoutTakenLabel(restoredReceipt(resource, under: epoch), in: &table)
+            let put = ResourceChange.put(fitting, expectedGeneration: expected)
             return withOwnCountedTime(put, now: now, in: lifecycle)
         }
         let generation = try ResourceBatch(added, now: now, in: &table).write(to: &table)

@@ -4,7 +4,7 @@ import Sovereignty
 ///
 /// Nothing throws: a store that cannot read remembers its failure, and whoever drives it stops the group. Reads are
 /// `mutating` for that reason.
-package protocol KeyTable: AccessTable, FinalKeyRows, HistoryTable, ResourceRows {
+package protocol KeyTable: AccessTable, FinalKeyRows, HistoryTable, LabelRows, ResourceRows {
     /// The latest time of a command, in milliseconds since 1970; zero at first.
     mutating func clock() -> Int64
     mutating func setClock(_ now: Int64)

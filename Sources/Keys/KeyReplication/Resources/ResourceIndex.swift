@@ -2,7 +2,7 @@ import KeyModel
 import Sovereignty
 
 /// The resources of a placement in memory, without their stored bodies: found by id, listed in the order of ids, and
-/// indexed for turnover and expiry.
+/// indexed for turnover, expiry and labels.
 struct ResourceIndex: Sendable {
     /// A resource that the leader deletes when its deadline is reached.
     private struct Expiring {
@@ -34,6 +34,7 @@ struct ResourceIndex: Sendable {
     /// Ordered by tenant first, which is how a turnover walks them.
     private var idsWithDataKey = SortedList<ResourceID>()
     private var expiring = SortedList<Expiring>()
+    private var claimants: [PairLabel: [ResourceID]] = [:]
 
     init(catalog: ResourceCatalog) { self.catalog = catalog }
 
@@ -42,6 +43,8 @@ struct ResourceIndex: Sendable {
     var count: Int { entries.count }
 
     func resource(_ id: ResourceID) -> Resource? { entries[id]?.resource }
+
+    func claims(on label: PairLabel) -> [Resource] { (claimants[label] ?? []).sorted().compactMap(resource) }
 
     func page(_ query: ResourceQuery, after: ResourceID?, limit: Int) -> [Resource] {
         var page: [Resource] = []
@@ -91,6 +94,11 @@ struct ResourceIndex: Sendable {
         let old = replace(id, with: new)
         if old == nil || new == nil { idsByRowKey[rowKey] = new?.id }
         counts.replace(old, with: new)
+        if let label = old.flatMap(PairLabel.init(claimedBy:)) {
+            claimants[label]?.removeAll { $0 == id }
+            if claimants[label]?.isEmpty == true { claimants[label] = nil }
+        }
+        if let label = new.flatMap(PairLabel.init(claimedBy:)) { claimants[label, default: []].append(id) }
         let precedesByTenant = { (other: ResourceID) in
             other.tenant == id.tenant
                 ? other < id : NameRules.precedes(other.tenant?.rawValue ?? "", id.tenant?.rawValue ?? "")

@@ -106,6 +106,12 @@ final class ApplyCache {
         return (unchanged + resources.values.compactMap(\.self).filter { $0.id.kind == kind }).sorted { $0.id < $1.id }
     }
 
+    func claims(on label: PairLabel) -> [Resource] {
+        let unchanged = (contents?.claims(on: label) ?? []).filter { resources[$0.id] == nil }
+        let isClaim = { (resource: Resource) in PairLabel(claimedBy: resource) == label }
+        return (unchanged + resources.values.compactMap(\.self).filter(isClaim)).sorted { $0.id < $1.id }
+    }
+
     /// Nil deletes the resource. Returns what it was before.
     func setResource(_ new: Resource?, for id: ResourceID) -> Resource? {
         let old = resources.updateValue(new, forKey: id) ?? contents?.resource(id)

@@ -8,6 +8,8 @@ extension StoredKeyTable {
 
     mutating func resources(of kind: ResourceKindNumber) -> [Resource] { cache.resources(of: kind) }
 
+    mutating func claims(on label: PairLabel) -> [Resource] { cache.claims(on: label) }
+
     mutating func put(_ resource: Resource) {
         let old = cache.setResource(resource, for: resource.id)
         rows.put(resource.bytes, at: RowKey.resource(resource.id), before: old.map { .value($0.bytes) } ?? .absent)

@@ -82,6 +82,8 @@ package final class KeyView: Sendable {
     /// Returns an expired resource too, until it is deleted.
     package func resource(_ id: ResourceID) -> Resource? { state.withLock { $0.resources.resource(id) } }
 
+    func claims(on label: PairLabel) -> [Resource] { state.withLock { $0.resources.claims(on: label) } }
+
     /// At most `limit` resources in the order of their ids, after `after` where given.
     package func resources(_ query: ResourceQuery, after: ResourceID? = nil, limit: Int) -> [Resource] {
         state.withLock { $0.resources.page(query, after: after, limit: limit) }

@@ -88,6 +88,8 @@ package struct KeyRow: Encodable {
     /// Nil unless the key ever allowed caching, and the answer says so.
     package var caching: KeyCachingRow?
     package var objectId: String?
+    /// Nil unless the key is a pair whose PKCS #11 label is not its name.
+    package var objectLabel: String?
     package var certificates: [KeyCertificateRow]?
     package let origin: OriginRow?
     /// Nil unless the pending version waits for a partner.
@@ -140,6 +142,7 @@ package struct KeyRow: Encodable {
         clusters = answer.clusterRecords.isEmpty ? nil : answer.clusterRecords.map(ClusterRecordRow.init)
         caching = answer.hasCaching ? KeyCachingRow(answer.caching) : nil
         objectId = Hexadecimal.encode(answer.objectID).unlessEmpty
+        objectLabel = String(decoding: answer.objectLabel, as: UTF8.self).unlessEmpty
         certificates = answer.certificates.isEmpty ? nil : answer.certificates.map(KeyCertificateRow.init)
         kmipObjects = answer.kmipObjects.isEmpty ? nil : answer.kmipObjects.map(ObjectRow.init)
         if answer.hasInheritedRotation { inheritedRotation = RotationRow(answer.inheritedRotation) }
@@ -180,7 +183,7 @@ package struct KeyRow: Encodable {
             origin?.text, "floor       \(floor)", "rotation    \(rotationText)",
             caching.map { "caching     \($0.policyText)" }, "created     \(created ?? "-")",
             "tags        \(tags.isEmpty ? "-" : tagText)", arn.map { "arn         \($0)" },
-            objectId.map { "object id   \($0)" },
+            objectId.map { "object id   \($0)" }, objectLabel.map { "label       \(TerminalText.line($0))" },
             description.map { "description \(TerminalText.line($0))" }, "",
             versionTable,
             certificates.map { "\n" + Output.table(KeyCertificateRow.columns, of: $0) },

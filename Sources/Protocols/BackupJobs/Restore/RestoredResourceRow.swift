@@ -12,6 +12,8 @@ package struct RestoredResourceRow: Encodable, Hashable, Sendable {
         "kv-rule": ("rule for secrets", "rules for secrets"),
         "cluster-records": ("set of cluster records", "sets of cluster records"),
         "object-id": ("object id", "object ids"), "key-certificate": ("certificate", "certificates"),
+        "pair-attributes": ("set of a pair's attributes", "sets of pairs' attributes"),
+        "issuer-certificate": ("certificate of an issuer", "certificates of issuers"),
     ]
 
     package let kind: String

@@ -44,6 +44,7 @@ enum {
     CKR_SESSION_PARALLEL_NOT_SUPPORTED = 0xB4,
     CKR_SESSION_READ_ONLY = 0xB5,
     CKR_SESSION_READ_ONLY_EXISTS = 0xB7,
+    CKR_SIGNATURE_LEN_RANGE = 0xC1,
     CKR_TEMPLATE_INCONSISTENT = 0xD1,
     CKR_TOKEN_NOT_PRESENT = 0xE0,
     CKR_USER_ALREADY_LOGGED_IN = 0x100,
@@ -65,6 +66,7 @@ enum {
     CKF_HW = 0x1,
     CKF_DECRYPT = 0x200,
     CKF_SIGN = 0x800,
+    CKF_VERIFY = 0x2000,
     CKF_GENERATE_KEY_PAIR = 0x10000,
     CKF_EC_F_P = 0x100000,
     CKF_EC_NAMEDCURVE = 0x800000,
@@ -86,6 +88,7 @@ enum {
     CKA_KEY_TYPE = 0x100,
     CKA_DECRYPT = 0x105,
     CKA_SIGN = 0x108,
+    CKA_VERIFY = 0x10A,
     CKA_PRIVATE_EXPONENT = 0x123,
     CKA_COEFFICIENT = 0x128,
 };
@@ -257,6 +260,11 @@ CK_RV C_Sign(CK_SESSION_HANDLE handle, const CK_BYTE *input, CK_ULONG input_leng
              CK_ULONG *output_length);
 CK_RV C_SignUpdate(CK_SESSION_HANDLE handle, const CK_BYTE *input, CK_ULONG input_length);
 CK_RV C_SignFinal(CK_SESSION_HANDLE handle, CK_BYTE *output, CK_ULONG *output_length);
+CK_RV C_VerifyInit(CK_SESSION_HANDLE handle, const CK_MECHANISM *mechanism, CK_OBJECT_HANDLE key);
+CK_RV C_Verify(CK_SESSION_HANDLE handle, const CK_BYTE *input, CK_ULONG input_length, const CK_BYTE *signature,
+               CK_ULONG signature_length);
+CK_RV C_VerifyUpdate(CK_SESSION_HANDLE handle, const CK_BYTE *input, CK_ULONG input_length);
+CK_RV C_VerifyFinal(CK_SESSION_HANDLE handle, const CK_BYTE *signature, CK_ULONG signature_length);
 
 CK_RV C_GenerateKeyPair(CK_SESSION_HANDLE handle, const CK_MECHANISM *mechanism, const CK_ATTRIBUTE *public_attributes,
                         CK_ULONG public_count, const CK_ATTRIBUTE *private_attributes, CK_ULONG private_count,

@@ -12,4 +12,5 @@ package enum ReasonName {
     package static let unknownMethod = GRPCStatus.unknownMethodReason
     /// The client has asked no node, because the federation's description lacks the placement.
     package static let unknownPlacement = "unknownPlacement"
+    package static let upgradeRequired = "upgradeRequired"
 }

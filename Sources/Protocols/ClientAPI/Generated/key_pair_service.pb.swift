@@ -26,32 +26,130 @@ fileprivate nonisolated struct _GeneratedWithProtocGenSwiftVersion: SwiftProtobu
 }
 
 /// The primary version of a key pair. CryptoService.GetPublicKey has its public key.
-package nonisolated struct Claviger_V1_KeyPair: Sendable {
+package nonisolated struct Claviger_V1_KeyPair: @unchecked Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  package var name: String = String()
+  package var name: String {
+    get {_storage._name}
+    set {_uniqueStorage()._name = newValue}
+  }
 
-  package var keyID: Data = Data()
+  package var keyID: Data {
+    get {_storage._keyID}
+    set {_uniqueStorage()._keyID = newValue}
+  }
 
-  /// As given at creation; empty if none was.
-  package var objectID: Data = Data()
+  /// Empty if the pair was given none.
+  package var objectID: Data {
+    get {_storage._objectID}
+    set {_uniqueStorage()._objectID = newValue}
+  }
 
-  package var algorithm: String = String()
+  package var algorithm: String {
+    get {_storage._algorithm}
+    set {_uniqueStorage()._algorithm = newValue}
+  }
 
-  package var purpose: String = String()
+  package var purpose: String {
+    get {_storage._purpose}
+    set {_uniqueStorage()._purpose = newValue}
+  }
 
-  package var exportable: Bool = false
+  package var exportable: Bool {
+    get {_storage._exportable}
+    set {_uniqueStorage()._exportable = newValue}
+  }
 
-  package var imported: Bool = false
+  package var imported: Bool {
+    get {_storage._imported}
+    set {_uniqueStorage()._imported = newValue}
+  }
 
-  package var version: UInt32 = 0
+  package var version: UInt32 {
+    get {_storage._version}
+    set {_uniqueStorage()._version = newValue}
+  }
 
-  package var versionCreated: Int64 = 0
+  package var versionCreated: Int64 {
+    get {_storage._versionCreated}
+    set {_uniqueStorage()._versionCreated = newValue}
+  }
 
   /// In DER; empty if the version has none.
-  package var certificate: Data = Data()
+  package var certificate: Data {
+    get {_storage._certificate}
+    set {_uniqueStorage()._certificate = newValue}
+  }
+
+  /// Absent below feature level 6, where the key's name is its label.
+  package var attributes: Claviger_V1_PairAttributes {
+    get {_storage._attributes ?? Claviger_V1_PairAttributes()}
+    set {_uniqueStorage()._attributes = newValue}
+  }
+  /// Returns true if `attributes` has been explicitly set.
+  package var hasAttributes: Bool {_storage._attributes != nil}
+  /// Clears the value of `attributes`. Subsequent reads from it will return its default value.
+  package mutating func clearAttributes() {_uniqueStorage()._attributes = nil}
+
+  package var certificateAttributes: Claviger_V1_CertificateAttributes {
+    get {_storage._certificateAttributes ?? Claviger_V1_CertificateAttributes()}
+    set {_uniqueStorage()._certificateAttributes = newValue}
+  }
+  /// Returns true if `certificateAttributes` has been explicitly set.
+  package var hasCertificateAttributes: Bool {_storage._certificateAttributes != nil}
+  /// Clears the value of `certificateAttributes`. Subsequent reads from it will return its default value.
+  package mutating func clearCertificateAttributes() {_uniqueStorage()._certificateAttributes = nil}
+
+  /// Whether the token hides the public key of this version.
+  package var publicKeyRemoved: Bool {
+    get {_storage._publicKeyRemoved}
+    set {_uniqueStorage()._publicKeyRemoved = newValue}
+  }
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _storage = _StorageClass.defaultInstance
+}
+
+package nonisolated struct Claviger_V1_PairAttributes: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// CKA_LABEL: at most 1024 bytes. In a request, an empty one stands for the key's name.
+  package var label: Data = Data()
+
+  /// CKA_SUBJECT: at most 4096 bytes.
+  package var subject: Data = Data()
+
+  /// These three are fixed at creation. The first forbids changes of the label, the subject and the object id.
+  package var unmodifiable: Bool = false
+
+  /// Forbids the removal of the public key.
+  package var lastingPublicKey: Bool = false
+
+  /// The token refuses C_Verify.
+  package var noVerifying: Bool = false
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+}
+
+package nonisolated struct Claviger_V1_CertificateAttributes: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// At most 1024 bytes. The certificate of a version has the label of its key if this is empty.
+  package var label: Data = Data()
+
+  /// Forbids changes of the label and the object id.
+  package var unmodifiable: Bool = false
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -72,7 +170,7 @@ package nonisolated struct Claviger_V1_CreateKeyPairRequest: Sendable {
   /// Clears the value of `key`. Subsequent reads from it will return its default value.
   package mutating func clearKey() {self._key = nil}
 
-  /// CKA_ID of PKCS #11: at most 255 bytes, which cannot be changed later. Two keys may have the same.
+  /// CKA_ID of PKCS #11: at most 255 bytes. Two keys may have the same.
   package var objectID: Data = Data()
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
@@ -133,9 +231,21 @@ package nonisolated struct Claviger_V1_SetKeyCertificateRequest: Sendable {
 
   package var idempotencyKey: Data = Data()
 
+  /// If absent, the new certificate keeps the label of the former one. Below feature level 6 they are not stored.
+  package var attributes: Claviger_V1_CertificateAttributes {
+    get {_attributes ?? Claviger_V1_CertificateAttributes()}
+    set {_attributes = newValue}
+  }
+  /// Returns true if `attributes` has been explicitly set.
+  package var hasAttributes: Bool {self._attributes != nil}
+  /// Clears the value of `attributes`. Subsequent reads from it will return its default value.
+  package mutating func clearAttributes() {self._attributes = nil}
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
+
+  fileprivate var _attributes: Claviger_V1_CertificateAttributes? = nil
 }
 
 package nonisolated struct Claviger_V1_RemoveKeyCertificateRequest: Sendable {
@@ -175,13 +285,437 @@ package nonisolated struct Claviger_V1_KeyCertificateResponse: Sendable {
   package init() {}
 }
 
+package nonisolated struct Claviger_V1_CreateLabelledKeyPairRequest: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var key: Claviger_V1_CreateKeyRequest {
+    get {_key ?? Claviger_V1_CreateKeyRequest()}
+    set {_key = newValue}
+  }
+  /// Returns true if `key` has been explicitly set.
+  package var hasKey: Bool {self._key != nil}
+  /// Clears the value of `key`. Subsequent reads from it will return its default value.
+  package mutating func clearKey() {self._key = nil}
+
+  package var objectID: Data = Data()
+
+  package var attributes: Claviger_V1_PairAttributes {
+    get {_attributes ?? Claviger_V1_PairAttributes()}
+    set {_attributes = newValue}
+  }
+  /// Returns true if `attributes` has been explicitly set.
+  package var hasAttributes: Bool {self._attributes != nil}
+  /// Clears the value of `attributes`. Subsequent reads from it will return its default value.
+  package mutating func clearAttributes() {self._attributes = nil}
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _key: Claviger_V1_CreateKeyRequest? = nil
+  fileprivate var _attributes: Claviger_V1_PairAttributes? = nil
+}
+
+package nonisolated struct Claviger_V1_FindKeyPairRequest: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// As "eu/acme".
+  package var tenant: String = String()
+
+  package var label: Data = Data()
+
+  package var consistencyToken: Data = Data()
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+}
+
+/// An absent field leaves its value as it is.
+package nonisolated struct Claviger_V1_ChangeKeyPairRequest: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var name: String = String()
+
+  /// Unless it is 0, the call is refused if the primary version has another date of creation.
+  package var expectedVersionCreated: Int64 = 0
+
+  /// Unless it is empty, the call is refused if the name stands for another key.
+  package var expectedKeyID: Data = Data()
+
+  package var label: Data {
+    get {_label ?? Data()}
+    set {_label = newValue}
+  }
+  /// Returns true if `label` has been explicitly set.
+  package var hasLabel: Bool {self._label != nil}
+  /// Clears the value of `label`. Subsequent reads from it will return its default value.
+  package mutating func clearLabel() {self._label = nil}
+
+  package var subject: Data {
+    get {_subject ?? Data()}
+    set {_subject = newValue}
+  }
+  /// Returns true if `subject` has been explicitly set.
+  package var hasSubject: Bool {self._subject != nil}
+  /// Clears the value of `subject`. Subsequent reads from it will return its default value.
+  package mutating func clearSubject() {self._subject = nil}
+
+  package var objectID: Data {
+    get {_objectID ?? Data()}
+    set {_objectID = newValue}
+  }
+  /// Returns true if `objectID` has been explicitly set.
+  package var hasObjectID: Bool {self._objectID != nil}
+  /// Clears the value of `objectID`. Subsequent reads from it will return its default value.
+  package mutating func clearObjectID() {self._objectID = nil}
+
+  package var publicKeyRemoved: Bool {
+    get {_publicKeyRemoved ?? false}
+    set {_publicKeyRemoved = newValue}
+  }
+  /// Returns true if `publicKeyRemoved` has been explicitly set.
+  package var hasPublicKeyRemoved: Bool {self._publicKeyRemoved != nil}
+  /// Clears the value of `publicKeyRemoved`. Subsequent reads from it will return its default value.
+  package mutating func clearPublicKeyRemoved() {self._publicKeyRemoved = nil}
+
+  /// The label of the primary version's certificate.
+  package var certificateLabel: Data {
+    get {_certificateLabel ?? Data()}
+    set {_certificateLabel = newValue}
+  }
+  /// Returns true if `certificateLabel` has been explicitly set.
+  package var hasCertificateLabel: Bool {self._certificateLabel != nil}
+  /// Clears the value of `certificateLabel`. Subsequent reads from it will return its default value.
+  package mutating func clearCertificateLabel() {self._certificateLabel = nil}
+
+  /// Unless it is empty, the call is refused if that certificate has another SHA-256.
+  package var expectedCertificateSha256: Data = Data()
+
+  package var idempotencyKey: Data = Data()
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _label: Data? = nil
+  fileprivate var _subject: Data? = nil
+  fileprivate var _objectID: Data? = nil
+  fileprivate var _publicKeyRemoved: Bool? = nil
+  fileprivate var _certificateLabel: Data? = nil
+}
+
+/// An X.509 certificate that belongs to no key. It is not secret, and nothing trusts it.
+package nonisolated struct Claviger_V1_IssuerCertificate: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// Written as the name of a key, so that policies can select it. It takes no name away from keys.
+  package var name: String = String()
+
+  /// In DER, of at most 16384 bytes.
+  package var certificate: Data = Data()
+
+  /// At most 4096 bytes.
+  package var objectID: Data = Data()
+
+  package var attributes: Claviger_V1_CertificateAttributes {
+    get {_attributes ?? Claviger_V1_CertificateAttributes()}
+    set {_attributes = newValue}
+  }
+  /// Returns true if `attributes` has been explicitly set.
+  package var hasAttributes: Bool {self._attributes != nil}
+  /// Clears the value of `attributes`. Subsequent reads from it will return its default value.
+  package mutating func clearAttributes() {self._attributes = nil}
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _attributes: Claviger_V1_CertificateAttributes? = nil
+}
+
+package nonisolated struct Claviger_V1_AddIssuerCertificateRequest: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var issuer: Claviger_V1_IssuerCertificate {
+    get {_issuer ?? Claviger_V1_IssuerCertificate()}
+    set {_issuer = newValue}
+  }
+  /// Returns true if `issuer` has been explicitly set.
+  package var hasIssuer: Bool {self._issuer != nil}
+  /// Clears the value of `issuer`. Subsequent reads from it will return its default value.
+  package mutating func clearIssuer() {self._issuer = nil}
+
+  package var idempotencyKey: Data = Data()
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _issuer: Claviger_V1_IssuerCertificate? = nil
+}
+
+/// An absent field leaves its value as it is.
+package nonisolated struct Claviger_V1_ChangeIssuerCertificateRequest: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var name: String = String()
+
+  package var label: Data {
+    get {_label ?? Data()}
+    set {_label = newValue}
+  }
+  /// Returns true if `label` has been explicitly set.
+  package var hasLabel: Bool {self._label != nil}
+  /// Clears the value of `label`. Subsequent reads from it will return its default value.
+  package mutating func clearLabel() {self._label = nil}
+
+  package var objectID: Data {
+    get {_objectID ?? Data()}
+    set {_objectID = newValue}
+  }
+  /// Returns true if `objectID` has been explicitly set.
+  package var hasObjectID: Bool {self._objectID != nil}
+  /// Clears the value of `objectID`. Subsequent reads from it will return its default value.
+  package mutating func clearObjectID() {self._objectID = nil}
+
+  package var idempotencyKey: Data = Data()
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _label: Data? = nil
+  fileprivate var _objectID: Data? = nil
+}
+
+package nonisolated struct Claviger_V1_RemoveIssuerCertificateRequest: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var name: String = String()
+
+  package var idempotencyKey: Data = Data()
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+}
+
+package nonisolated struct Claviger_V1_IssuerCertificateResponse: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// Absent after a removal.
+  package var issuer: Claviger_V1_IssuerCertificate {
+    get {_issuer ?? Claviger_V1_IssuerCertificate()}
+    set {_issuer = newValue}
+  }
+  /// Returns true if `issuer` has been explicitly set.
+  package var hasIssuer: Bool {self._issuer != nil}
+  /// Clears the value of `issuer`. Subsequent reads from it will return its default value.
+  package mutating func clearIssuer() {self._issuer = nil}
+
+  package var consistencyToken: Data = Data()
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _issuer: Claviger_V1_IssuerCertificate? = nil
+}
+
+package nonisolated struct Claviger_V1_ListIssuerCertificatesResponse: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// At most 100, whatever the request's page_size.
+  package var issuers: [Claviger_V1_IssuerCertificate] = []
+
+  /// Empty after the last page.
+  package var nextPageToken: String = String()
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+}
+
 // MARK: - Code below here is support for the SwiftProtobuf runtime.
 
 fileprivate nonisolated let _protobuf_package = "claviger.v1"
 
 nonisolated extension Claviger_V1_KeyPair: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".KeyPair"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{3}key_id\0\u{3}object_id\0\u{1}algorithm\0\u{1}purpose\0\u{1}exportable\0\u{1}imported\0\u{1}version\0\u{3}version_created\0\u{1}certificate\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{3}key_id\0\u{3}object_id\0\u{1}algorithm\0\u{1}purpose\0\u{1}exportable\0\u{1}imported\0\u{1}version\0\u{3}version_created\0\u{1}certificate\0\u{1}attributes\0\u{3}certificate_attributes\0\u{3}public_key_removed\0")
+
+  fileprivate class _StorageClass {
+    var _name: String = String()
+    var _keyID: Data = Data()
+    var _objectID: Data = Data()
+    var _algorithm: String = String()
+    var _purpose: String = String()
+    var _exportable: Bool = false
+    var _imported: Bool = false
+    var _version: UInt32 = 0
+    var _versionCreated: Int64 = 0
+    var _certificate: Data = Data()
+    var _attributes: Claviger_V1_PairAttributes? = nil
+    var _certificateAttributes: Claviger_V1_CertificateAttributes? = nil
+    var _publicKeyRemoved: Bool = false
+
+      // This property is used as the initial default value for new instances of the type.
+      // The type itself is protecting the reference to its storage via CoW semantics.
+      // This will force a copy to be made of this reference when the first mutation occurs;
+      // hence, it is safe to mark this as `nonisolated(unsafe)`.
+      static nonisolated(unsafe) let defaultInstance = _StorageClass()
+
+    private init() {}
+
+    init(copying source: _StorageClass) {
+      _name = source._name
+      _keyID = source._keyID
+      _objectID = source._objectID
+      _algorithm = source._algorithm
+      _purpose = source._purpose
+      _exportable = source._exportable
+      _imported = source._imported
+      _version = source._version
+      _versionCreated = source._versionCreated
+      _certificate = source._certificate
+      _attributes = source._attributes
+      _certificateAttributes = source._certificateAttributes
+      _publicKeyRemoved = source._publicKeyRemoved
+    }
+  }
+
+  fileprivate mutating func _uniqueStorage() -> _StorageClass {
+    if !isKnownUniquelyReferenced(&_storage) {
+      _storage = _StorageClass(copying: _storage)
+    }
+    return _storage
+  }
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    _ = _uniqueStorage()
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      while let fieldNumber = try decoder.nextFieldNumber() {
+        // The use of inline closures is to circumvent an issue where the compiler
+        // allocates stack space for every case branch when no optimizations are
+        // enabled. https://github.com/apple/swift-protobuf/issues/1034
+        switch fieldNumber {
+        case 1: try { try decoder.decodeSingularStringField(value: &_storage._name) }()
+        case 2: try { try decoder.decodeSingularBytesField(value: &_storage._keyID) }()
+        case 3: try { try decoder.decodeSingularBytesField(value: &_storage._objectID) }()
+        case 4: try { try decoder.decodeSingularStringField(value: &_storage._algorithm) }()
+        case 5: try { try decoder.decodeSingularStringField(value: &_storage._purpose) }()
+        case 6: try { try decoder.decodeSingularBoolField(value: &_storage._exportable) }()
+        case 7: try { try decoder.decodeSingularBoolField(value: &_storage._imported) }()
+        case 8: try { try decoder.decodeSingularUInt32Field(value: &_storage._version) }()
+        case 9: try { try decoder.decodeSingularInt64Field(value: &_storage._versionCreated) }()
+        case 10: try { try decoder.decodeSingularBytesField(value: &_storage._certificate) }()
+        case 11: try { try decoder.decodeSingularMessageField(value: &_storage._attributes) }()
+        case 12: try { try decoder.decodeSingularMessageField(value: &_storage._certificateAttributes) }()
+        case 13: try { try decoder.decodeSingularBoolField(value: &_storage._publicKeyRemoved) }()
+        default: break
+        }
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every if/case branch local when no optimizations
+      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+      // https://github.com/apple/swift-protobuf/issues/1182
+      if !_storage._name.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._name, fieldNumber: 1)
+      }
+      if !_storage._keyID.isEmpty {
+        try visitor.visitSingularBytesField(value: _storage._keyID, fieldNumber: 2)
+      }
+      if !_storage._objectID.isEmpty {
+        try visitor.visitSingularBytesField(value: _storage._objectID, fieldNumber: 3)
+      }
+      if !_storage._algorithm.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._algorithm, fieldNumber: 4)
+      }
+      if !_storage._purpose.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._purpose, fieldNumber: 5)
+      }
+      if _storage._exportable != false {
+        try visitor.visitSingularBoolField(value: _storage._exportable, fieldNumber: 6)
+      }
+      if _storage._imported != false {
+        try visitor.visitSingularBoolField(value: _storage._imported, fieldNumber: 7)
+      }
+      if _storage._version != 0 {
+        try visitor.visitSingularUInt32Field(value: _storage._version, fieldNumber: 8)
+      }
+      if _storage._versionCreated != 0 {
+        try visitor.visitSingularInt64Field(value: _storage._versionCreated, fieldNumber: 9)
+      }
+      if !_storage._certificate.isEmpty {
+        try visitor.visitSingularBytesField(value: _storage._certificate, fieldNumber: 10)
+      }
+      try { if let v = _storage._attributes {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 11)
+      } }()
+      try { if let v = _storage._certificateAttributes {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 12)
+      } }()
+      if _storage._publicKeyRemoved != false {
+        try visitor.visitSingularBoolField(value: _storage._publicKeyRemoved, fieldNumber: 13)
+      }
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Claviger_V1_KeyPair, rhs: Claviger_V1_KeyPair) -> Bool {
+    if lhs._storage !== rhs._storage {
+      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
+        let _storage = _args.0
+        let rhs_storage = _args.1
+        if _storage._name != rhs_storage._name {return false}
+        if _storage._keyID != rhs_storage._keyID {return false}
+        if _storage._objectID != rhs_storage._objectID {return false}
+        if _storage._algorithm != rhs_storage._algorithm {return false}
+        if _storage._purpose != rhs_storage._purpose {return false}
+        if _storage._exportable != rhs_storage._exportable {return false}
+        if _storage._imported != rhs_storage._imported {return false}
+        if _storage._version != rhs_storage._version {return false}
+        if _storage._versionCreated != rhs_storage._versionCreated {return false}
+        if _storage._certificate != rhs_storage._certificate {return false}
+        if _storage._attributes != rhs_storage._attributes {return false}
+        if _storage._certificateAttributes != rhs_storage._certificateAttributes {return false}
+        if _storage._publicKeyRemoved != rhs_storage._publicKeyRemoved {return false}
+        return true
+      }
+      if !storagesAreEqual {return false}
+    }
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Claviger_V1_PairAttributes: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".PairAttributes"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}label\0\u{1}subject\0\u{1}unmodifiable\0\u{3}lasting_public_key\0\u{3}no_verifying\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -189,66 +723,76 @@ nonisolated extension Claviger_V1_KeyPair: SwiftProtobuf.Message, SwiftProtobuf.
       // allocates stack space for every case branch when no optimizations are
       // enabled. https://github.com/apple/swift-protobuf/issues/1034
       switch fieldNumber {
-      case 1: try { try decoder.decodeSingularStringField(value: &self.name) }()
-      case 2: try { try decoder.decodeSingularBytesField(value: &self.keyID) }()
-      case 3: try { try decoder.decodeSingularBytesField(value: &self.objectID) }()
-      case 4: try { try decoder.decodeSingularStringField(value: &self.algorithm) }()
-      case 5: try { try decoder.decodeSingularStringField(value: &self.purpose) }()
-      case 6: try { try decoder.decodeSingularBoolField(value: &self.exportable) }()
-      case 7: try { try decoder.decodeSingularBoolField(value: &self.imported) }()
-      case 8: try { try decoder.decodeSingularUInt32Field(value: &self.version) }()
-      case 9: try { try decoder.decodeSingularInt64Field(value: &self.versionCreated) }()
-      case 10: try { try decoder.decodeSingularBytesField(value: &self.certificate) }()
+      case 1: try { try decoder.decodeSingularBytesField(value: &self.label) }()
+      case 2: try { try decoder.decodeSingularBytesField(value: &self.subject) }()
+      case 3: try { try decoder.decodeSingularBoolField(value: &self.unmodifiable) }()
+      case 4: try { try decoder.decodeSingularBoolField(value: &self.lastingPublicKey) }()
+      case 5: try { try decoder.decodeSingularBoolField(value: &self.noVerifying) }()
       default: break
       }
     }
   }
 
   package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    if !self.name.isEmpty {
-      try visitor.visitSingularStringField(value: self.name, fieldNumber: 1)
+    if !self.label.isEmpty {
+      try visitor.visitSingularBytesField(value: self.label, fieldNumber: 1)
     }
-    if !self.keyID.isEmpty {
-      try visitor.visitSingularBytesField(value: self.keyID, fieldNumber: 2)
+    if !self.subject.isEmpty {
+      try visitor.visitSingularBytesField(value: self.subject, fieldNumber: 2)
     }
-    if !self.objectID.isEmpty {
-      try visitor.visitSingularBytesField(value: self.objectID, fieldNumber: 3)
+    if self.unmodifiable != false {
+      try visitor.visitSingularBoolField(value: self.unmodifiable, fieldNumber: 3)
     }
-    if !self.algorithm.isEmpty {
-      try visitor.visitSingularStringField(value: self.algorithm, fieldNumber: 4)
+    if self.lastingPublicKey != false {
+      try visitor.visitSingularBoolField(value: self.lastingPublicKey, fieldNumber: 4)
     }
-    if !self.purpose.isEmpty {
-      try visitor.visitSingularStringField(value: self.purpose, fieldNumber: 5)
-    }
-    if self.exportable != false {
-      try visitor.visitSingularBoolField(value: self.exportable, fieldNumber: 6)
-    }
-    if self.imported != false {
-      try visitor.visitSingularBoolField(value: self.imported, fieldNumber: 7)
-    }
-    if self.version != 0 {
-      try visitor.visitSingularUInt32Field(value: self.version, fieldNumber: 8)
-    }
-    if self.versionCreated != 0 {
-      try visitor.visitSingularInt64Field(value: self.versionCreated, fieldNumber: 9)
-    }
-    if !self.certificate.isEmpty {
-      try visitor.visitSingularBytesField(value: self.certificate, fieldNumber: 10)
+    if self.noVerifying != false {
+      try visitor.visitSingularBoolField(value: self.noVerifying, fieldNumber: 5)
     }
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  package static func ==(lhs: Claviger_V1_KeyPair, rhs: Claviger_V1_KeyPair) -> Bool {
-    if lhs.name != rhs.name {return false}
-    if lhs.keyID != rhs.keyID {return false}
-    if lhs.objectID != rhs.objectID {return false}
-    if lhs.algorithm != rhs.algorithm {return false}
-    if lhs.purpose != rhs.purpose {return false}
-    if lhs.exportable != rhs.exportable {return false}
-    if lhs.imported != rhs.imported {return false}
-    if lhs.version != rhs.version {return false}
-    if lhs.versionCreated != rhs.versionCreated {return false}
-    if lhs.certificate != rhs.certificate {return false}
+  package static func ==(lhs: Claviger_V1_PairAttributes, rhs: Claviger_V1_PairAttributes) -> Bool {
+    if lhs.label != rhs.label {return false}
+    if lhs.subject != rhs.subject {return false}
+    if lhs.unmodifiable != rhs.unmodifiable {return false}
+    if lhs.lastingPublicKey != rhs.lastingPublicKey {return false}
+    if lhs.noVerifying != rhs.noVerifying {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Claviger_V1_CertificateAttributes: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".CertificateAttributes"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}label\0\u{1}unmodifiable\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularBytesField(value: &self.label) }()
+      case 2: try { try decoder.decodeSingularBoolField(value: &self.unmodifiable) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.label.isEmpty {
+      try visitor.visitSingularBytesField(value: self.label, fieldNumber: 1)
+    }
+    if self.unmodifiable != false {
+      try visitor.visitSingularBoolField(value: self.unmodifiable, fieldNumber: 2)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Claviger_V1_CertificateAttributes, rhs: Claviger_V1_CertificateAttributes) -> Bool {
+    if lhs.label != rhs.label {return false}
+    if lhs.unmodifiable != rhs.unmodifiable {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -369,7 +913,7 @@ nonisolated extension Claviger_V1_ListKeyPairsResponse: SwiftProtobuf.Message, S
 
 nonisolated extension Claviger_V1_SetKeyCertificateRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".SetKeyCertificateRequest"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}certificate\0\u{3}idempotency_key\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}certificate\0\u{3}idempotency_key\0\u{1}attributes\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -380,12 +924,17 @@ nonisolated extension Claviger_V1_SetKeyCertificateRequest: SwiftProtobuf.Messag
       case 1: try { try decoder.decodeSingularStringField(value: &self.name) }()
       case 2: try { try decoder.decodeSingularBytesField(value: &self.certificate) }()
       case 3: try { try decoder.decodeSingularBytesField(value: &self.idempotencyKey) }()
+      case 4: try { try decoder.decodeSingularMessageField(value: &self._attributes) }()
       default: break
       }
     }
   }
 
   package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
     if !self.name.isEmpty {
       try visitor.visitSingularStringField(value: self.name, fieldNumber: 1)
     }
@@ -395,6 +944,9 @@ nonisolated extension Claviger_V1_SetKeyCertificateRequest: SwiftProtobuf.Messag
     if !self.idempotencyKey.isEmpty {
       try visitor.visitSingularBytesField(value: self.idempotencyKey, fieldNumber: 3)
     }
+    try { if let v = self._attributes {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 4)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -402,6 +954,7 @@ nonisolated extension Claviger_V1_SetKeyCertificateRequest: SwiftProtobuf.Messag
     if lhs.name != rhs.name {return false}
     if lhs.certificate != rhs.certificate {return false}
     if lhs.idempotencyKey != rhs.idempotencyKey {return false}
+    if lhs._attributes != rhs._attributes {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -487,6 +1040,415 @@ nonisolated extension Claviger_V1_KeyCertificateResponse: SwiftProtobuf.Message,
     if lhs.name != rhs.name {return false}
     if lhs.version != rhs.version {return false}
     if lhs.consistencyToken != rhs.consistencyToken {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Claviger_V1_CreateLabelledKeyPairRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".CreateLabelledKeyPairRequest"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}key\0\u{3}object_id\0\u{1}attributes\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularMessageField(value: &self._key) }()
+      case 2: try { try decoder.decodeSingularBytesField(value: &self.objectID) }()
+      case 3: try { try decoder.decodeSingularMessageField(value: &self._attributes) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    try { if let v = self._key {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
+    } }()
+    if !self.objectID.isEmpty {
+      try visitor.visitSingularBytesField(value: self.objectID, fieldNumber: 2)
+    }
+    try { if let v = self._attributes {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
+    } }()
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Claviger_V1_CreateLabelledKeyPairRequest, rhs: Claviger_V1_CreateLabelledKeyPairRequest) -> Bool {
+    if lhs._key != rhs._key {return false}
+    if lhs.objectID != rhs.objectID {return false}
+    if lhs._attributes != rhs._attributes {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Claviger_V1_FindKeyPairRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".FindKeyPairRequest"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}tenant\0\u{1}label\0\u{3}consistency_token\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.tenant) }()
+      case 2: try { try decoder.decodeSingularBytesField(value: &self.label) }()
+      case 3: try { try decoder.decodeSingularBytesField(value: &self.consistencyToken) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.tenant.isEmpty {
+      try visitor.visitSingularStringField(value: self.tenant, fieldNumber: 1)
+    }
+    if !self.label.isEmpty {
+      try visitor.visitSingularBytesField(value: self.label, fieldNumber: 2)
+    }
+    if !self.consistencyToken.isEmpty {
+      try visitor.visitSingularBytesField(value: self.consistencyToken, fieldNumber: 3)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Claviger_V1_FindKeyPairRequest, rhs: Claviger_V1_FindKeyPairRequest) -> Bool {
+    if lhs.tenant != rhs.tenant {return false}
+    if lhs.label != rhs.label {return false}
+    if lhs.consistencyToken != rhs.consistencyToken {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Claviger_V1_ChangeKeyPairRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".ChangeKeyPairRequest"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{3}expected_version_created\0\u{3}expected_key_id\0\u{1}label\0\u{1}subject\0\u{3}object_id\0\u{3}public_key_removed\0\u{3}certificate_label\0\u{3}expected_certificate_sha256\0\u{3}idempotency_key\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.name) }()
+      case 2: try { try decoder.decodeSingularInt64Field(value: &self.expectedVersionCreated) }()
+      case 3: try { try decoder.decodeSingularBytesField(value: &self.expectedKeyID) }()
+      case 4: try { try decoder.decodeSingularBytesField(value: &self._label) }()
+      case 5: try { try decoder.decodeSingularBytesField(value: &self._subject) }()
+      case 6: try { try decoder.decodeSingularBytesField(value: &self._objectID) }()
+      case 7: try { try decoder.decodeSingularBoolField(value: &self._publicKeyRemoved) }()
+      case 8: try { try decoder.decodeSingularBytesField(value: &self._certificateLabel) }()
+      case 9: try { try decoder.decodeSingularBytesField(value: &self.expectedCertificateSha256) }()
+      case 10: try { try decoder.decodeSingularBytesField(value: &self.idempotencyKey) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if !self.name.isEmpty {
+      try visitor.visitSingularStringField(value: self.name, fieldNumber: 1)
+    }
+    if self.expectedVersionCreated != 0 {
+      try visitor.visitSingularInt64Field(value: self.expectedVersionCreated, fieldNumber: 2)
+    }
+    if !self.expectedKeyID.isEmpty {
+      try visitor.visitSingularBytesField(value: self.expectedKeyID, fieldNumber: 3)
+    }
+    try { if let v = self._label {
+      try visitor.visitSingularBytesField(value: v, fieldNumber: 4)
+    } }()
+    try { if let v = self._subject {
+      try visitor.visitSingularBytesField(value: v, fieldNumber: 5)
+    } }()
+    try { if let v = self._objectID {
+      try visitor.visitSingularBytesField(value: v, fieldNumber: 6)
+    } }()
+    try { if let v = self._publicKeyRemoved {
+      try visitor.visitSingularBoolField(value: v, fieldNumber: 7)
+    } }()
+    try { if let v = self._certificateLabel {
+      try visitor.visitSingularBytesField(value: v, fieldNumber: 8)
+    } }()
+    if !self.expectedCertificateSha256.isEmpty {
+      try visitor.visitSingularBytesField(value: self.expectedCertificateSha256, fieldNumber: 9)
+    }
+    if !self.idempotencyKey.isEmpty {
+      try visitor.visitSingularBytesField(value: self.idempotencyKey, fieldNumber: 10)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Claviger_V1_ChangeKeyPairRequest, rhs: Claviger_V1_ChangeKeyPairRequest) -> Bool {
+    if lhs.name != rhs.name {return false}
+    if lhs.expectedVersionCreated != rhs.expectedVersionCreated {return false}
+    if lhs.expectedKeyID != rhs.expectedKeyID {return false}
+    if lhs._label != rhs._label {return false}
+    if lhs._subject != rhs._subject {return false}
+    if lhs._objectID != rhs._objectID {return false}
+    if lhs._publicKeyRemoved != rhs._publicKeyRemoved {return false}
+    if lhs._certificateLabel != rhs._certificateLabel {return false}
+    if lhs.expectedCertificateSha256 != rhs.expectedCertificateSha256 {return false}
+    if lhs.idempotencyKey != rhs.idempotencyKey {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Claviger_V1_IssuerCertificate: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".IssuerCertificate"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}certificate\0\u{3}object_id\0\u{1}attributes\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.name) }()
+      case 2: try { try decoder.decodeSingularBytesField(value: &self.certificate) }()
+      case 3: try { try decoder.decodeSingularBytesField(value: &self.objectID) }()
+      case 4: try { try decoder.decodeSingularMessageField(value: &self._attributes) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if !self.name.isEmpty {
+      try visitor.visitSingularStringField(value: self.name, fieldNumber: 1)
+    }
+    if !self.certificate.isEmpty {
+      try visitor.visitSingularBytesField(value: self.certificate, fieldNumber: 2)
+    }
+    if !self.objectID.isEmpty {
+      try visitor.visitSingularBytesField(value: self.objectID, fieldNumber: 3)
+    }
+    try { if let v = self._attributes {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 4)
+    } }()
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Claviger_V1_IssuerCertificate, rhs: Claviger_V1_IssuerCertificate) -> Bool {
+    if lhs.name != rhs.name {return false}
+    if lhs.certificate != rhs.certificate {return false}
+    if lhs.objectID != rhs.objectID {return false}
+    if lhs._attributes != rhs._attributes {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Claviger_V1_AddIssuerCertificateRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".AddIssuerCertificateRequest"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}issuer\0\u{3}idempotency_key\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularMessageField(value: &self._issuer) }()
+      case 2: try { try decoder.decodeSingularBytesField(value: &self.idempotencyKey) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    try { if let v = self._issuer {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
+    } }()
+    if !self.idempotencyKey.isEmpty {
+      try visitor.visitSingularBytesField(value: self.idempotencyKey, fieldNumber: 2)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Claviger_V1_AddIssuerCertificateRequest, rhs: Claviger_V1_AddIssuerCertificateRequest) -> Bool {
+    if lhs._issuer != rhs._issuer {return false}
+    if lhs.idempotencyKey != rhs.idempotencyKey {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Claviger_V1_ChangeIssuerCertificateRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".ChangeIssuerCertificateRequest"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}label\0\u{3}object_id\0\u{3}idempotency_key\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.name) }()
+      case 2: try { try decoder.decodeSingularBytesField(value: &self._label) }()
+      case 3: try { try decoder.decodeSingularBytesField(value: &self._objectID) }()
+      case 4: try { try decoder.decodeSingularBytesField(value: &self.idempotencyKey) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if !self.name.isEmpty {
+      try visitor.visitSingularStringField(value: self.name, fieldNumber: 1)
+    }
+    try { if let v = self._label {
+      try visitor.visitSingularBytesField(value: v, fieldNumber: 2)
+    } }()
+    try { if let v = self._objectID {
+      try visitor.visitSingularBytesField(value: v, fieldNumber: 3)
+    } }()
+    if !self.idempotencyKey.isEmpty {
+      try visitor.visitSingularBytesField(value: self.idempotencyKey, fieldNumber: 4)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Claviger_V1_ChangeIssuerCertificateRequest, rhs: Claviger_V1_ChangeIssuerCertificateRequest) -> Bool {
+    if lhs.name != rhs.name {return false}
+    if lhs._label != rhs._label {return false}
+    if lhs._objectID != rhs._objectID {return false}
+    if lhs.idempotencyKey != rhs.idempotencyKey {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Claviger_V1_RemoveIssuerCertificateRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".RemoveIssuerCertificateRequest"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{3}idempotency_key\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.name) }()
+      case 2: try { try decoder.decodeSingularBytesField(value: &self.idempotencyKey) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.name.isEmpty {
+      try visitor.visitSingularStringField(value: self.name, fieldNumber: 1)
+    }
+    if !self.idempotencyKey.isEmpty {
+      try visitor.visitSingularBytesField(value: self.idempotencyKey, fieldNumber: 2)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Claviger_V1_RemoveIssuerCertificateRequest, rhs: Claviger_V1_RemoveIssuerCertificateRequest) -> Bool {
+    if lhs.name != rhs.name {return false}
+    if lhs.idempotencyKey != rhs.idempotencyKey {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Claviger_V1_IssuerCertificateResponse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".IssuerCertificateResponse"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}issuer\0\u{3}consistency_token\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularMessageField(value: &self._issuer) }()
+      case 2: try { try decoder.decodeSingularBytesField(value: &self.consistencyToken) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    try { if let v = self._issuer {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
+    } }()
+    if !self.consistencyToken.isEmpty {
+      try visitor.visitSingularBytesField(value: self.consistencyToken, fieldNumber: 2)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Claviger_V1_IssuerCertificateResponse, rhs: Claviger_V1_IssuerCertificateResponse) -> Bool {
+    if lhs._issuer != rhs._issuer {return false}
+    if lhs.consistencyToken != rhs.consistencyToken {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Claviger_V1_ListIssuerCertificatesResponse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".ListIssuerCertificatesResponse"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}issuers\0\u{3}next_page_token\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeRepeatedMessageField(value: &self.issuers) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.nextPageToken) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.issuers.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.issuers, fieldNumber: 1)
+    }
+    if !self.nextPageToken.isEmpty {
+      try visitor.visitSingularStringField(value: self.nextPageToken, fieldNumber: 2)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Claviger_V1_ListIssuerCertificatesResponse, rhs: Claviger_V1_ListIssuerCertificatesResponse) -> Bool {
+    if lhs.issuers != rhs.issuers {return false}
+    if lhs.nextPageToken != rhs.nextPageToken {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -803,6 +803,12 @@ package nonisolated struct Claviger_V1_KeyResponse: @unchecked Sendable {
     set {_uniqueStorage()._certificates = newValue}
   }
 
+  /// Only DescribeKey sets it, and only if the label of a key pair is not its name.
+  package var objectLabel: Data {
+    get {_storage._objectLabel}
+    set {_uniqueStorage()._objectLabel = newValue}
+  }
+
   /// Only DescribeKey, DisableKey and the changes of a version's state set it, for a key that ever allowed caching.
   package var caching: Claviger_V1_KeyCaching {
     get {_storage._caching ?? Claviger_V1_KeyCaching()}
@@ -2540,7 +2546,7 @@ nonisolated extension Claviger_V1_DescribeKeyRequest: SwiftProtobuf.Message, Swi
 
 nonisolated extension Claviger_V1_KeyResponse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".KeyResponse"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}key\0\u{3}consistency_token\0\u{3}key_description\0\u{1}arn\0\u{3}cluster_records\0\u{3}kmip_objects\0\u{1}releases\0\u{3}releases_withheld\0\u{4}\u{c}object_id\0\u{1}certificates\0\u{1}caching\0\u{4}\u{1c}inherited_rotation\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}key\0\u{3}consistency_token\0\u{3}key_description\0\u{1}arn\0\u{3}cluster_records\0\u{3}kmip_objects\0\u{1}releases\0\u{3}releases_withheld\0\u{4}\u{c}object_id\0\u{1}certificates\0\u{1}caching\0\u{4}\u{12}object_label\0\u{4}\u{a}inherited_rotation\0")
 
   fileprivate class _StorageClass {
     var _key: Claviger_V1_Key? = nil
@@ -2553,6 +2559,7 @@ nonisolated extension Claviger_V1_KeyResponse: SwiftProtobuf.Message, SwiftProto
     var _releasesWithheld: Bool = false
     var _objectID: Data = Data()
     var _certificates: [Claviger_V1_KeyCertificate] = []
+    var _objectLabel: Data = Data()
     var _caching: Claviger_V1_KeyCaching? = nil
     var _inheritedRotation: Claviger_V1_Key.Rotation? = nil
 
@@ -2575,6 +2582,7 @@ nonisolated extension Claviger_V1_KeyResponse: SwiftProtobuf.Message, SwiftProto
       _releasesWithheld = source._releasesWithheld
       _objectID = source._objectID
       _certificates = source._certificates
+      _objectLabel = source._objectLabel
       _caching = source._caching
       _inheritedRotation = source._inheritedRotation
     }
@@ -2606,6 +2614,7 @@ nonisolated extension Claviger_V1_KeyResponse: SwiftProtobuf.Message, SwiftProto
         case 20: try { try decoder.decodeSingularBytesField(value: &_storage._objectID) }()
         case 21: try { try decoder.decodeRepeatedMessageField(value: &_storage._certificates) }()
         case 22: try { try decoder.decodeSingularMessageField(value: &_storage._caching) }()
+        case 40: try { try decoder.decodeSingularBytesField(value: &_storage._objectLabel) }()
         case 50: try { try decoder.decodeSingularMessageField(value: &_storage._inheritedRotation) }()
         default: break
         }
@@ -2652,6 +2661,9 @@ nonisolated extension Claviger_V1_KeyResponse: SwiftProtobuf.Message, SwiftProto
       try { if let v = _storage._caching {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 22)
       } }()
+      if !_storage._objectLabel.isEmpty {
+        try visitor.visitSingularBytesField(value: _storage._objectLabel, fieldNumber: 40)
+      }
       try { if let v = _storage._inheritedRotation {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 50)
       } }()
@@ -2674,6 +2686,7 @@ nonisolated extension Claviger_V1_KeyResponse: SwiftProtobuf.Message, SwiftProto
         if _storage._releasesWithheld != rhs_storage._releasesWithheld {return false}
         if _storage._objectID != rhs_storage._objectID {return false}
         if _storage._certificates != rhs_storage._certificates {return false}
+        if _storage._objectLabel != rhs_storage._objectLabel {return false}
         if _storage._caching != rhs_storage._caching {return false}
         if _storage._inheritedRotation != rhs_storage._inheritedRotation {return false}
         return true

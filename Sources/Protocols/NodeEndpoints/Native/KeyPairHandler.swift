@@ -7,7 +7,7 @@ import ServiceCore
 import SwiftProtobuf
 package import UnaryGRPC
 
-/// Serves the object ids and the certificates of key pairs.
+/// Serves the labels, the object ids and the certificates of key pairs, and the certificates of their issuers.
 package struct KeyPairHandler: NativeHandler {
     package let methods = KeyPairMethod.allCases.map(\.path)
     private let service: KeyPairService
@@ -16,23 +16,50 @@ package struct KeyPairHandler: NativeHandler {
 
     package func answer(_ call: UnaryCall) async throws(KMSError) -> ByteBuffer {
         switch KeyPairMethod.allCases[call.methodIndex] {
-        case .createKeyPair: try encode(await create(call))
+        case .createKeyPair: try encode(await create(call).pairMessage)
         case .listKeyPairs: try encode(await list(call))
-        case .setKeyCertificate: try encode(await setCertificate(call).message)
-        case .removeKeyCertificate: try encode(await removeCertificate(call).message)
+        case .setKeyCertificate: try encode(await setCertificate(call).certificateMessage)
+        case .removeKeyCertificate: try encode(await removeCertificate(call).certificateMessage)
+        case .createLabelledKeyPair: try encode(await createLabelled(call).pairMessage)
+        case .findKeyPair: try encode(await find(call))
+        case .changeKeyPair: try encode(await change(call).pairMessage)
+        case .addIssuerCertificate: try encode(await addIssuer(call).issuerMessage)
+        case .changeIssuerCertificate: try encode(await changeIssuer(call).issuerMessage)
+        case .removeIssuerCertificate: try encode(await removeIssuer(call).issuerMessage)
+        case .listIssuerCertificates: try encode(await listIssuers(call))
         }
     }
 
-    private func create(_ call: UnaryCall) async throws(KMSError) -> Claviger_V1_CreateKeyPairResponse {
+    private func create(_ call: UnaryCall) async throws(KMSError) -> Written<KeyPairDescription> {
         let request: Claviger_V1_CreateKeyPairRequest = try decode(call)
         let key = request.key
-        let written = try await service.create(
+        return try await service.create(
             key.name, as: key.specification(), tags: key.tags.keyTags, objectID: Array(request.objectID),
             idempotencyKey: Array(key.idempotencyKey), in: call.context(token: key.consistencyToken))
-        var reply = Claviger_V1_CreateKeyPairResponse()
-        reply.pair = written.value.message
-        reply.consistencyToken = Data(written.token.encoded)
+    }
+
+    private func createLabelled(_ call: UnaryCall) async throws(KMSError) -> Written<KeyPairDescription> {
+        let request: Claviger_V1_CreateLabelledKeyPairRequest = try decode(call)
+        let key = request.key
+        return try await service.create(
+            key.name, as: key.specification(), tags: key.tags.keyTags, objectID: Array(request.objectID),
+            attributes: PairAttributes(request.attributes), idempotencyKey: Array(key.idempotencyKey),
+            in: call.context(token: key.consistencyToken))
+    }
+
+    private func find(_ call: UnaryCall) async throws(KMSError) -> Claviger_V1_ListKeyPairsResponse {
+        let request: Claviger_V1_FindKeyPairRequest = try decode(call)
+        let found = try await service.find(
+            labelled: Array(request.label), in: request.tenant, context: call.context(token: request.consistencyToken))
+        var reply = Claviger_V1_ListKeyPairsResponse()
+        if let found { reply.pairs = [found.message] }
         return reply
+    }
+
+    private func change(_ call: UnaryCall) async throws(KMSError) -> Written<KeyPairDescription> {
+        let request: Claviger_V1_ChangeKeyPairRequest = try decode(call)
+        return try await service.change(
+            PairChange(request), of: request.name, idempotencyKey: Array(request.idempotencyKey), in: call.context())
     }
 
     private func list(_ call: UnaryCall) async throws(KMSError) -> Claviger_V1_ListKeyPairsResponse {
@@ -50,8 +77,9 @@ package struct KeyPairHandler: NativeHandler {
     private func setCertificate(_ call: UnaryCall) async throws(KMSError) -> Written<CertifiedVersion> {
         let request: Claviger_V1_SetKeyCertificateRequest = try decode(call)
         return try await service.setCertificate(
-            Array(request.certificate), of: request.name, idempotencyKey: Array(request.idempotencyKey),
-            in: call.context())
+            Array(request.certificate), of: request.name,
+            attributes: request.hasAttributes ? CertificateAttributes(request.attributes) : nil,
+            idempotencyKey: Array(request.idempotencyKey), in: call.context())
     }
 
     private func removeCertificate(_ call: UnaryCall) async throws(KMSError) -> Written<CertifiedVersion> {
@@ -62,44 +90,40 @@ package struct KeyPairHandler: NativeHandler {
     }
 }
 
-extension KeyPairDescription {
-    fileprivate var message: Claviger_V1_KeyPair {
-        var row = Claviger_V1_KeyPair()
-        row.name = key.name.description
-        row.keyID = Data(key.id.bytes)
-        row.objectID = Data(objectID)
-        row.algorithm = key.algorithm.rawValue
-        row.purpose = key.purpose.rawValue
-        row.exportable = key.isExportable
-        row.imported = key.isImported
-        row.version = key.primary.rawValue
-        row.versionCreated = key.primaryVersion?.createdAt ?? 0
-        row.certificate = Data(certificate ?? [])
-        return row
+/// The certificates of issuers.
+extension KeyPairHandler {
+    private func addIssuer(_ call: UnaryCall) async throws(KMSError) -> Written<NamedIssuer?> {
+        let request: Claviger_V1_AddIssuerCertificateRequest = try decode(call)
+        let row = request.issuer
+        let issuer = IssuerCertificate(
+            Array(row.certificate), objectID: Array(row.objectID), attributes: CertificateAttributes(row.attributes))
+        return try await service.addIssuer(
+            issuer, as: row.name, idempotencyKey: Array(request.idempotencyKey), in: call.context())
     }
-}
 
-extension Written<CertifiedVersion> {
-    fileprivate var message: Claviger_V1_KeyCertificateResponse {
-        var reply = Claviger_V1_KeyCertificateResponse()
-        reply.name = value.key.description
-        reply.version = value.version.rawValue
-        reply.consistencyToken = Data(token.encoded)
-        return reply
+    private func changeIssuer(_ call: UnaryCall) async throws(KMSError) -> Written<NamedIssuer?> {
+        let request: Claviger_V1_ChangeIssuerCertificateRequest = try decode(call)
+        return try await service.changeIssuer(
+            request.name, label: request.hasLabel ? Array(request.label) : nil,
+            objectID: request.hasObjectID ? Array(request.objectID) : nil,
+            idempotencyKey: Array(request.idempotencyKey), in: call.context())
     }
-}
 
-extension Claviger_V1_KeyResponse {
-    /// With the object id and the certificates of a key pair.
-    func addingPair(of details: KeyDetails) -> Self {
-        var reply = self
-        reply.objectID = Data(details.objectID)
-        reply.certificates = details.certificates.map { stored in
-            var row = Claviger_V1_KeyCertificate()
-            row.version = stored.version.rawValue
-            row.certificate = Data(stored.der)
-            return row
-        }
+    private func removeIssuer(_ call: UnaryCall) async throws(KMSError) -> Written<NamedIssuer?> {
+        let request: Claviger_V1_RemoveIssuerCertificateRequest = try decode(call)
+        return try await service.removeIssuer(
+            request.name, idempotencyKey: Array(request.idempotencyKey), in: call.context())
+    }
+
+    private func listIssuers(_ call: UnaryCall) async throws(KMSError) -> Claviger_V1_ListIssuerCertificatesResponse {
+        let request: Claviger_V1_ListKeysRequest = try decode(call)
+        let page = try await service.listIssuers(
+            prefix: request.prefix, after: request.pageToken.isEmpty ? nil : request.pageToken,
+            limit: request.pageSize == 0 ? .max : Int(request.pageSize),
+            in: call.context(token: request.consistencyToken))
+        var reply = Claviger_V1_ListIssuerCertificatesResponse()
+        reply.issuers = page.issuers.map(\.message)
+        reply.nextPageToken = page.next ?? ""
         return reply
     }
 }

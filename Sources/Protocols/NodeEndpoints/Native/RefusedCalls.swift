@@ -42,6 +42,8 @@ private enum RecordedMethod {
         "PutSecretRule": .manageSecretRules, "ListSecretRules": .manageSecretRules,
         "RemoveSecretRule": .manageSecretRules,
         "ListKeyPairs": .listKeys, "SetKeyCertificate": .tagKey, "RemoveKeyCertificate": .tagKey,
+        "FindKeyPair": .listKeys, "ChangeKeyPair": .tagKey, "ListIssuerCertificates": .listKeys,
+        "ChangeIssuerCertificate": .tagKey, "RemoveIssuerCertificate": .tagKey,
         "AddMount": .manageMounts, "ListMounts": .manageMounts,
         "RegisterDatabase": .serveDatabase, "GetDatabaseWork": .serveDatabase, "ConfirmDatabaseWork": .serveDatabase,
         "ListDatabaseAccounts": .serveDatabase, "ListDatabases": .listLeases, "RemoveDatabase": .manageMounts,
@@ -92,6 +94,7 @@ private enum RecordedMethod {
         "AsymmetricDecrypt": .asymmetricDecrypt, "DeriveSharedSecret": .deriveSharedSecret, "Decapsulate": .decapsulate,
         "GenerateDataKey": .generateDataKey, "GenerateDataKeyPair": .generateDataKeyPair, "ReEncrypt": .reEncryptTo,
         "ImportKey": .importKey, "ExportKey": .exportKey, "CreateKeyPair": .createKey,
+        "CreateLabelledKeyPair": .createKey, "AddIssuerCertificate": .tagKey,
     ]
 
     private static let unnamed: [String: Action] = [

@@ -51,12 +51,13 @@ struct FieldReader {
         return template
     }
 
-    mutating func reference() throws(Defect) -> ObjectReference {
-        guard let reference = ObjectReference(decoding: try field(atMost: 256)) else { throw .malformed }
+    mutating func reference() throws(Defect) -> TokenReference {
+        guard let reference = TokenReference(decoding: try field(atMost: 256)) else { throw .malformed }
         return reference
     }
 
     mutating func keyUse() throws(Defect) -> TokenRequest.KeyUse {
-        try TokenRequest.KeyUse(reference(), mechanism: word(), hash: word())
+        guard case .ofPair(let key) = try reference() else { throw .malformed }
+        return try TokenRequest.KeyUse(key, mechanism: word(), hash: word())
     }
 }

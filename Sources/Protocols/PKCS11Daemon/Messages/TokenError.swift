@@ -3,6 +3,11 @@ import ClientAPI
 
 /// A result of PKCS #11 other than success. Hosts see only the number, so the daemon logs the cause.
 package struct TokenError: Error {
+    static let unmodifiable = TokenError(
+        CKR_ACTION_PROHIBITED, "the object, or one that shares its ID, was created with CKA_MODIFIABLE false")
+    /// The end of a cause whose beginning names what a placement of an older release cannot do.
+    static let upgradeAdvice = "requires feature level 6: finish the upgrade of the federation"
+
     let code: UInt
     let cause: String
 
@@ -25,4 +30,9 @@ package struct TokenError: Error {
             code = CKR_DEVICE_ERROR
         }
     }
+}
+
+extension ClientError {
+    /// Whether the node, or the placement's feature level, is too old for the call.
+    var needsUpgrade: Bool { code == .unsupported || reason == ReasonName.upgradeRequired }
 }

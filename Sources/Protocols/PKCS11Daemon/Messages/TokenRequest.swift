@@ -3,6 +3,8 @@ import Bytes
 /// One request of the PKCS #11 library. docs/reference/formats.md describes the protocol.
 package struct TokenRequest: Hashable, Sendable {
     package static let protocolVersion: UInt8 = 1
+    /// Grows with each new kind of request. The library sends none that the daemon's revision lacks.
+    static let revision: UInt32 = 1
     /// The longest input of a signature that one request carries, in bytes.
     package static let maximumInputBytes = 1_000_000
     /// The longest request, without the four bytes of its length.
@@ -23,10 +25,13 @@ package struct TokenRequest: Hashable, Sendable {
         case random(count: Int)
         case generatePair(idempotencyKey: [UInt8], mechanism: UInt, publicHalf: Template, privateHalf: Template)
         case create(idempotencyKey: [UInt8], Template)
-        case destroy(idempotencyKey: [UInt8], ObjectReference)
+        case destroy(idempotencyKey: [UInt8], TokenReference)
+        /// This and what follows from revision 1 on.
+        case setAttributes(idempotencyKey: [UInt8], TokenReference, Template)
+        case verify(KeyUse, continues: Bool, [UInt8], signature: [UInt8])
     }
 
-    /// A private key, and what is to be done with it. The hash is zero if neither the mechanism nor its parameters
+    /// A key, and what is to be done with it. The hash is zero if neither the mechanism nor its parameters
     /// name one.
     package struct KeyUse: Hashable, Sendable {
         let key: ObjectReference
@@ -88,6 +93,12 @@ package struct TokenRequest: Hashable, Sendable {
                 publicHalf: fields.template(), privateHalf: fields.template())
         case 9: return try .create(idempotencyKey: fields.bytes(idempotencyKeyBytes), fields.template())
         case 10: return try .destroy(idempotencyKey: fields.bytes(idempotencyKeyBytes), fields.reference())
+        case 11:
+            return try .setAttributes(
+                idempotencyKey: fields.bytes(idempotencyKeyBytes), fields.reference(), fields.template())
+        case 12:
+            return try .verify(
+                fields.keyUse(), continues: fields.flag(), fields.input(), signature: fields.field(atMost: 512))
         default: throw .malformed
         }
     }
@@ -125,6 +136,12 @@ package struct TokenRequest: Hashable, Sendable {
         case .destroy(let key, let object):
             kind = 10
             rest = key + .field(object.encoded)
+        case .setAttributes(let key, let object, let template):
+            kind = 11
+            rest = key + .field(object.encoded) + template.encoded
+        case .verify(let use, let continues, let input, let signature):
+            kind = 12
+            rest = use.encoded + [continues ? 1 : 0] + .field(input) + .field(signature)
         }
         return [Self.protocolVersion, kind] + .field(pin) + rest
     }

@@ -3,6 +3,34 @@ import Sovereignty
 
 /// What a handle stands for. The library keeps it, so it outlives the daemon. A host can forge one, so it gives no
 /// right.
+package enum TokenReference: Hashable, Sendable {
+    case ofPair(ObjectReference)
+    /// A certificate that belongs to no pair, by the last part of its name.
+    case issuer(name: String)
+
+    /// It stands where a pair has its key, version, date and class. No version has the number zero.
+    private static let issuerPrefix = [UInt8](repeating: 0, count: 28) + [4]
+
+    init?(decoding bytes: [UInt8]) {
+        if let object = ObjectReference(decoding: bytes) {
+            self = .ofPair(object)
+            return
+        }
+        let name = String(decoding: bytes.dropFirst(Self.issuerPrefix.count).dropLast(), as: UTF8.self)
+        self = .issuer(name: name)
+        guard NameRules.isKeyPart(name), encoded == bytes else { return nil }
+    }
+
+    var encoded: [UInt8] {
+        switch self {
+        case .ofPair(let object): object.encoded
+        // The library ends handles by a prefix, so one name must not be the beginning of another.
+        case .issuer(let name): Self.issuerPrefix + name.utf8 + [0]
+        }
+    }
+}
+
+/// One of the objects of a key pair.
 package struct ObjectReference: Hashable, Sendable {
     /// Which of a version's objects is meant.
     package enum Kind: Hashable, Sendable {
@@ -34,12 +62,12 @@ package struct ObjectReference: Hashable, Sendable {
     let version: Version
     let kind: Kind
     /// The last part of the key's name.
-    let label: String
+    let name: String
 
-    package init(_ kind: Kind, of version: Version, label: String) {
+    package init(_ kind: Kind, of version: Version, name: String) {
         self.version = version
         self.kind = kind
-        self.label = label
+        self.name = name
     }
 
     init?(decoding bytes: [UInt8]) {
@@ -57,15 +85,15 @@ package struct ObjectReference: Hashable, Sendable {
         case 3: kind = .privateKey
         default: return nil
         }
-        label = String(decoding: bytes.suffix(reader.remaining), as: UTF8.self)
-        guard NameRules.isKeyPart(label) else { return nil }
+        name = String(decoding: bytes.suffix(reader.remaining), as: UTF8.self)
+        guard NameRules.isKeyPart(name) else { return nil }
     }
 
     var encoded: [UInt8] {
         switch kind {
-        case .certificate(let digest): version.certificatePrefix + digest + label.utf8
-        case .publicKey: version.prefix + [2] + label.utf8
-        case .privateKey: version.prefix + [3] + label.utf8
+        case .certificate(let digest): version.certificatePrefix + digest + name.utf8
+        case .publicKey: version.prefix + [2] + name.utf8
+        case .privateKey: version.prefix + [3] + name.utf8
         }
     }
 }

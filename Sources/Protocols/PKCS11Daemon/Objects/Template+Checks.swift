@@ -1,6 +1,6 @@
 import CPKCS11
 
-/// Reads the templates of new objects.
+/// Reads the templates of new and of changed objects.
 extension Template {
     /// The attributes that only the token sets.
     private static let readOnly: Set<UInt> = [
@@ -16,10 +16,14 @@ extension Template {
             guard known.contains(attribute.type) else {
                 throw TokenError(CKR_ATTRIBUTE_TYPE_INVALID, "\(Self.name(of: attribute.type)) is not supported here")
             }
-            guard self[attribute.type] == attribute.value else {
-                throw TokenError(CKR_TEMPLATE_INCONSISTENT, "\(Self.name(of: attribute.type)) has two values")
-            }
         }
+        try checkValuesAgree()
+    }
+
+    /// Throws for an attribute that has two different values.
+    func checkValuesAgree() throws(TokenError) {
+        guard let other = attributes.first(where: { self[$0.type] != $0.value }) else { return }
+        throw TokenError(CKR_TEMPLATE_INCONSISTENT, "\(Self.name(of: other.type)) has two values")
     }
 
     /// Nil if the template lacks the attribute.
@@ -43,5 +47,5 @@ extension Template {
         return value
     }
 
-    private static func name(of type: UInt) -> String { "the attribute 0x\(String(type, radix: 16))" }
+    static func name(of type: UInt) -> String { "the attribute 0x\(String(type, radix: 16))" }
 }

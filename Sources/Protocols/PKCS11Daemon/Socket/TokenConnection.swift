@@ -133,8 +133,8 @@ extension TokenRequest.Body {
     /// Whether the request reaches the federation even without a login.
     fileprivate var callsFederation: Bool {
         switch self {
-        case .find, .random: true
-        case .describeToken, .logIn, .hashPart, .sign, .decrypt, .generatePair, .create, .destroy: false
+        case .find, .random, .verify: true
+        case .describeToken, .logIn, .hashPart, .sign, .decrypt, .generatePair, .create, .destroy, .setAttributes: false
         }
     }
 }

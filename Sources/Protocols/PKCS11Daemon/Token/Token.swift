@@ -55,7 +55,9 @@ struct Token: Sendable {
         }
         let deadline = NIODeadline.now() + Self.patience
         switch request.body {
-        case .describeToken: return .field(Array(settings.label.utf8)) + .field(Array(settings.serialNumber.utf8))
+        case .describeToken:
+            let names: [UInt8] = .field(Array(settings.label.utf8)) + .field(Array(settings.serialNumber.utf8))
+            return names + [UInt8](bigEndian: TokenRequest.revision)
         case .logIn(let offered):
             try await check(offered)
             return []
@@ -68,6 +70,10 @@ struct Token: Sendable {
         case .sign(let use, let continues, let input):
             let scheme = try SignatureScheme(use, input, after: earlier, continues: continues)
             return .field(try await sign(scheme, with: use.key, by: deadline))
+        case .verify(let use, let continues, let input, let signature):
+            let scheme = try SignatureScheme(use, input, after: earlier, continues: continues)
+            try await verify(signature, under: scheme, with: use.key, by: deadline)
+            return []
         case .decrypt(let use, let ciphertext): return .field(try await decrypt(ciphertext, use, by: deadline))
         case .random(let count):
             let answer = try await client.random(UInt32(count), scope: settings.tenant, timeout: Self.patience)
@@ -76,8 +82,9 @@ struct Token: Sendable {
             let new = try NewPair(mechanism: mechanism, publicHalf: publicHalf, privateHalf: privateHalf)
             return try await generate(new, idempotencyKey: idempotencyKey, by: .now() + Self.patienceForNewKey)
         case .create(let idempotencyKey, let template):
-            let label = template[CKA_LABEL].map { String(decoding: $0, as: UTF8.self) }
-            return try await store(NewCertificate(template), near: label, idempotencyKey: idempotencyKey, by: deadline)
+            return try await create(NewObject(template), idempotencyKey: idempotencyKey, by: deadline)
+        case .setAttributes(let idempotencyKey, let object, let template):
+            return try await change(object, to: template, idempotencyKey: idempotencyKey, by: deadline).encoded
         case .destroy(let idempotencyKey, let object):
             return .field(try await destroy(object, idempotencyKey: idempotencyKey, by: deadline))
         }
@@ -93,39 +100,10 @@ struct Token: Sendable {
 
     // MARK: Using keys
 
-    private func find(
-        _ wanted: Template, cursor: String, isLoggedIn: Bool, by deadline: NIODeadline
-    ) async throws -> [UInt8] {
-        let label = wanted[CKA_LABEL].map { String(decoding: $0, as: UTF8.self) }
-        var objects: [TokenObject] = []
-        var next = ""
-        if label.map(settings.shows(label:)) ?? true {
-            let page = try await catalog.page(beginning: label ?? "", cursor: cursor, by: deadline)
-            let candidates = page.pairs.filter { $0.maySatisfy(wanted) }
-            if wanted[CKA_ID] != nil { warnOfSharedID(candidates) }
-            for (pair, publicKey) in try await catalog.withPublicKeys(candidates, by: deadline) {
-                if isLoggedIn { objects.append(try pair.privateObject(publicKey)) }
-                objects.append(try pair.publicObject(publicKey))
-                if let certificate = pair.certificateObject { objects.append(certificate) }
-            }
-            // The key with the label itself comes first, so further pages have none.
-            if label == nil { next = page.next }
-        }
-        objects.removeAll { !$0.attributes.satisfies(wanted) }
-        return .field(Array(next.utf8)) + [UInt8](bigEndian: UInt32(objects.count)) + objects.flatMap(\.encoded)
-    }
-
-    /// The standard lets keys share an id, but programs take the first key that they find.
-    private func warnOfSharedID(_ pairs: [TokenPair]) {
-        guard pairs.count > 1 else { return }
-        let names = "\(settings.keyName(pairs[0].label)) and \(settings.keyName(pairs[1].label))"
-        log.warn("a search by ID finds several keys", because: "\(names) have the same ID: choose keys by label")
-    }
-
     private func sign(_ scheme: SignatureScheme, with object: ObjectReference, by deadline: NIODeadline) async throws
         -> [UInt8]
     {
-        let key = try await usableKey(object, ofType: scheme.keyType, for: .signVerify, by: deadline)
+        let key = try await usableKey(object, ofType: scheme.keyType, to: CKA_SIGN, by: deadline)
         let answer = try await client.sign(scheme.input, key: key, options: scheme.options, timeout: deadline - .now())
         return Array(answer.output)
     }
@@ -137,35 +115,49 @@ struct Token: Sendable {
             throw TokenError(CKR_MECHANISM_INVALID, "only CKM_RSA_PKCS_OAEP decrypts")
         }
         let hash = try TokenHash(mechanism: use.hash)
-        let key = try await usableKey(use.key, ofType: CKK_RSA, for: .encryptDecrypt, by: deadline)
+        let key = try await usableKey(use.key, ofType: CKK_RSA, to: CKA_DECRYPT, by: deadline)
         let answer = try await client.oaep(
             .asymmetricDecrypt, ciphertext, key: key, hash: hash.rawValue, timeout: deadline - .now())
         return Array(answer.output)
     }
 
-    /// Repeats the library's checks, because anybody who may open the socket can do without the library.
+    private func verify(
+        _ signature: [UInt8], under scheme: SignatureScheme, with object: ObjectReference, by deadline: NIODeadline
+    ) async throws {
+        let key = try await usableKey(object, ofType: scheme.keyType, to: CKA_VERIFY, by: deadline)
+        let answer = try await client.verify(
+            signature: signature, of: scheme.input, key: key, options: scheme.options, timeout: deadline - .now())
+        guard answer.valid else { throw TokenError(CKR_SIGNATURE_INVALID, "\(key.name) has not made the signature") }
+    }
+
+    /// Repeats the library's checks, because anybody who may open the socket can do without the library. `use` is the
+    /// attribute that allows the call.
     private func usableKey(
-        _ object: ObjectReference, ofType keyType: UInt, for purpose: KeyPurpose, by deadline: NIODeadline
+        _ object: ObjectReference, ofType keyType: UInt, to use: UInt, by deadline: NIODeadline
     ) async throws -> Claviger_V1_KeyReference {
-        let name = settings.keyName(object.label)
+        let name = settings.keyName(object.name)
         guard let traits = try await catalog.traits(of: object, by: deadline) else {
             throw TokenError(CKR_KEY_FUNCTION_NOT_PERMITTED, "the token does not show the key \(name) any more")
         }
         guard traits.kind.keyType == keyType else {
             throw TokenError(CKR_KEY_TYPE_INCONSISTENT, "the mechanism does not fit the algorithm of \(name)")
         }
-        guard object.kind == .privateKey, traits.purpose == purpose else {
+        let purpose: KeyPurpose = use == CKA_DECRYPT ? .encryptDecrypt : .signVerify
+        guard traits.purpose == purpose else {
             throw TokenError(CKR_KEY_FUNCTION_NOT_PERMITTED, "\(name) does not have the purpose \(purpose.rawValue)")
         }
-        return catalog.reference(to: object.version, label: object.label)
+        guard use == CKA_VERIFY ? object.kind == .publicKey && traits.verifies : object.kind == .privateKey else {
+            throw TokenError(CKR_KEY_FUNCTION_NOT_PERMITTED, "the attributes of this object of \(name) forbid the call")
+        }
+        return catalog.reference(to: object.version, named: object.name)
     }
 }
 
 extension TokenRequest.Body {
     var requiresLogin: Bool {
         switch self {
-        case .describeToken, .logIn, .find, .random: false
-        case .hashPart, .sign, .decrypt, .generatePair, .create, .destroy: true
+        case .describeToken, .logIn, .find, .random, .hashPart, .verify: false
+        case .sign, .decrypt, .generatePair, .create, .destroy, .setAttributes: true
         }
     }
 
@@ -181,6 +173,8 @@ extension TokenRequest.Body {
         case .generatePair: "C_GenerateKeyPair"
         case .create: "C_CreateObject"
         case .destroy: "C_DestroyObject"
+        case .setAttributes: "C_SetAttributeValue"
+        case .verify: "C_Verify"
         }
     }
 
@@ -189,7 +183,8 @@ extension TokenRequest.Body {
         switch self {
         case .sign: CKR_DATA_INVALID
         case .decrypt: CKR_ENCRYPTED_DATA_INVALID
-        case .generatePair, .create: CKR_ATTRIBUTE_VALUE_INVALID
+        case .verify: CKR_SIGNATURE_INVALID
+        case .generatePair, .create, .setAttributes: CKR_ATTRIBUTE_VALUE_INVALID
         case .describeToken, .logIn, .find, .hashPart, .random, .destroy: CKR_DEVICE_ERROR
         }
     }

@@ -56,11 +56,19 @@ package struct TokenSettings: Sendable {
     /// It follows from the tenant, so that the URIs that tools have printed stay valid on every machine.
     var serialNumber: String { Hexadecimal.encode(SHA256.hash(data: Array(tenant.utf8)).prefix(8)) }
 
-    func shows(label: String) -> Bool {
-        NameRules.isKeyPart(label) && (patterns.isEmpty || patterns.contains { $0.matches(label) })
+    func shows(name: String) -> Bool {
+        NameRules.isKeyPart(name) && (patterns.isEmpty || patterns.contains { $0.matches(name) })
     }
 
-    /// What the labels of all shown keys begin with, so that a list need not pass the tenant's other keys.
+    /// The text if the token shows such a name, or else a pattern with the text in place of its stars.
+    func shownName(containing text: String) -> String? {
+        let filled = patterns.map(\.text).filter { $0.contains("*") }.map { pattern in
+            pattern.split(separator: "*", omittingEmptySubsequences: false).joined(separator: text)
+        }
+        return ([text] + filled).first(where: shows(name:))
+    }
+
+    /// What the names of all shown keys begin with, so that a list need not pass the tenant's other keys.
     var commonBeginning: String {
         var beginning = patterns.first?.text.prefix { $0 != "*" } ?? ""
         while !patterns.allSatisfy({ $0.text.hasPrefix(beginning) }) { beginning.removeLast() }
@@ -72,5 +80,10 @@ package struct TokenSettings: Sendable {
         PairKind.all.first { $0.algorithm.rawValue == algorithm && (showsEd25519 || $0.algorithm != .ed25519) }
     }
 
-    func keyName(_ label: String) -> String { "\(tenant)/\(label)" }
+    func keyName(_ name: String) -> String { "\(tenant)/\(name)" }
+
+    /// The inverse of `keyName`; nil for a name of another tenant.
+    func lastPart(of fullName: String) -> String? {
+        fullName.hasPrefix(keyName("")) ? String(fullName.dropFirst(keyName("").count)) : nil
+    }
 }

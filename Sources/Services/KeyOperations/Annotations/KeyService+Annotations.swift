@@ -12,8 +12,10 @@ package struct KeyDetails: Sendable {
     package let policyText: String?
     /// The policy in force, which may be the tenant's default.
     package let rotation: RotationPolicy
-    /// Empty unless the key got one at its creation.
+    /// Empty unless the key was given one.
     package let objectID: [UInt8]
+    /// Empty unless the key is a pair whose label is not its name.
+    package let objectLabel: [UInt8]
     /// Those of the newest versions that have one, newest first.
     package let certificates: [(version: KeyVersionNumber, der: [UInt8])]
 }
@@ -31,10 +33,13 @@ extension KeyService {
             let description = try table.read(KeyDescription.self, tenant: key.tenant, name: key.id.description)
             let policy = try table.read(KeyPolicyText.self, tenant: key.tenant, name: key.id.description)
             let isPair = !key.algorithm.keyType.isSymmetric
+            var rows = runtime.view.labels
+            let label = isPair ? rows.label(of: key) : []
             return KeyDetails(
                 key: key, description: description?.value.text ?? "", policyText: policy?.value.text,
                 rotation: RotationPolicy(of: key, tenant: runtime.view.tenant(key.tenant)),
                 objectID: isPair ? try table.objectID(of: key) : [],
+                objectLabel: label.elementsEqual(key.name.key.utf8) ? [] : label,
                 certificates: isPair ? try table.certificates(of: key, limit: Self.certificatesInDetails) : [])
         }
     }

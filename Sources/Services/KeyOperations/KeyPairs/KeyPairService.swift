@@ -12,8 +12,10 @@ package struct KeyPairDescription: Sendable {
     package let key: Key
     /// Empty if the key has none.
     package let objectID: [UInt8]
-    /// In DER; nil if the primary version has none.
-    package let certificate: [UInt8]?
+    /// Nil if the primary version has none.
+    package let certificate: KeyCertificate?
+    /// With the label that the key has now. Nil below feature level `pairLabels`.
+    package let attributes: PairAttributes?
 }
 
 /// The version whose certificate a call has changed.
@@ -25,26 +27,27 @@ package struct CertifiedVersion: Sendable {
 /// Creates and lists key pairs with their object ids, and stores the certificates of their versions.
 package struct KeyPairService: Sendable {
     /// With their certificates, this many pairs fit into one reply.
-    private static let maximumPageSize = 100
+    static let maximumPageSize = 100
 
     let core: NodeCore
 
     /// As `KeyService.createKey`. An empty `objectID` stands for none.
     package func create(
-        _ name: String, as specification: KeySpecification, tags: [KeyTag], objectID: [UInt8], idempotencyKey: [UInt8],
-        in context: RequestContext
+        _ name: String, as specification: KeySpecification, tags: [KeyTag], objectID: [UInt8],
+        attributes: PairAttributes? = nil, idempotencyKey: [UInt8], in context: RequestContext
     ) async throws(KMSError) -> Written<KeyPairDescription> {
         guard !specification.algorithm.keyType.isSymmetric else {
             throw KMSError(.invalidRequest, "a key of the algorithm \(specification.algorithm.rawValue) is no key pair")
         }
-        guard objectID.count <= KeyObjectID.maximumBytes else {
-            throw KMSError(.invalidRequest, "an object id has at most \(KeyObjectID.maximumBytes) bytes")
-        }
+        try KeyObjectID.check(objectID)
         let written = try await KeyService(core: core).createKey(
             name, algorithm: specification.algorithm, purpose: specification.purpose,
             isExportable: specification.isExportable, isReleasable: specification.isReleasable, tags: tags,
-            annotations: [KeyObjectID(Hexadecimal.encode(objectID))], idempotencyKey: idempotencyKey, in: context)
-        let pair = KeyPairDescription(key: written.value, objectID: objectID, certificate: nil)
+            annotations: [KeyObjectID(Hexadecimal.encode(objectID))], pairAttributes: attributes,
+            idempotencyKey: idempotencyKey, in: context)
+        var shown = attributes
+        if shown?.label.isEmpty == true { shown?.label = Array(written.value.name.key.utf8) }
+        let pair = KeyPairDescription(key: written.value, objectID: objectID, certificate: nil, attributes: shown)
         return Written(pair, token: written.token)
     }
 
@@ -59,33 +62,45 @@ package struct KeyPairService: Sendable {
             let now = call.time
             let page = try KeyService(core: core).visibleKeys(
                 in: scope, at: runtime, after: after, limit: min(max(limit, 1), Self.maximumPageSize), call: &call
-            ) {
-                !$0.algorithm.keyType.isSymmetric && $0.obstacle(to: .process, version: $0.primary, at: now) == nil
-            }
-            let table = ResourceTable(of: runtime, at: core)
-            let pairs = try page.keys.map { key in
-                KeyPairDescription(
-                    key: key, objectID: try table.objectID(of: key),
-                    certificate: try key.primaryVersion.flatMap { try table.certificate(of: $0, in: key) })
-            }
-            return (pairs, page.next)
+            ) { $0.isListedPair(at: now) }
+            return (try page.keys.map { try description(of: $0, at: runtime) }, page.next)
         }
     }
 
-    /// Stores a certificate with the version whose public key it has.
+    func description(of key: Key, at runtime: PlacementRuntime) throws(KMSError) -> KeyPairDescription {
+        let table = ResourceTable(of: runtime, at: core)
+        var rows = runtime.view.labels
+        var attributes = rows.attributes(of: key)
+        attributes.label = rows.label(of: key)
+        var certificate: KeyCertificate?
+        if let version = key.primaryVersion { certificate = try table.certificate(of: version, in: key) }
+        return KeyPairDescription(
+            key: key, objectID: try table.objectID(of: key), certificate: certificate,
+            attributes: runtime.view.featureLevel >= FeatureLevel.pairLabels ? attributes : nil)
+    }
+
+    /// Stores a certificate with the version whose public key it has. Without `attributes` it keeps the label of the
+    /// certificate that it replaces.
     package func setCertificate(
-        _ der: [UInt8], of text: String, idempotencyKey: [UInt8], in context: RequestContext
+        _ der: [UInt8], of text: String, attributes: CertificateAttributes? = nil, idempotencyKey: [UInt8],
+        in context: RequestContext
     ) async throws(KMSError) -> Written<CertifiedVersion> {
         try await core.serve(.tagKey, in: context) { call in
             let (runtime, key) = try await core.admitToKey(text, reading: .quorum, call: &call)
             let version = try await version(of: key, certifiedBy: der, at: runtime)
+            try PairAttributes.check(label: attributes?.label)
             call.record.keyVersion = version.number.rawValue
             let name = ResourceID.name(attachedTo: version.number, of: key.id)
             let request = "\(KeyCertificate.kindName)\0\(name)\0\(NoteText.digest(of: der))"
             let table = ResourceTable(of: runtime, at: core)
             let written = try await table.write(request: request, idempotencyKey: idempotencyKey, call: &call) {
                 transaction, _ in
-                try transaction.put(KeyCertificate(der, of: version), tenant: key.tenant, name: name)
+                var certificate = KeyCertificate(der, of: version)
+                if runtime.view.featureLevel >= FeatureLevel.pairLabels {
+                    let former = try transaction.read(KeyCertificate.self, tenant: key.tenant, name: name)?.value
+                    certificate.attributes = attributes ?? CertificateAttributes(label: former?.attributes.label ?? [])
+                }
+                try transaction.put(certificate, tenant: key.tenant, name: name)
                 transaction.summary = .certificate(of: version.number, isSet: true)
             }
             return Written(CertifiedVersion(key: key.name, version: version.number), token: written.token)
@@ -132,12 +147,8 @@ package struct KeyPairService: Sendable {
         guard !type.isSymmetric else {
             throw KMSError(reason: .wrongPurpose, "a certificate requires a key pair, and \(key.name) is none")
         }
-        guard !key.isDestroyed else { throw KMSError(reason: .destroyed, "the key \(key.name) is destroyed") }
-        guard let fields = CertificateFields(der: der) else {
-            throw KMSError(
-                .invalidRequest,
-                "this is not one X.509 certificate in DER of at most \(CertificateFields.maximumBytes) bytes")
-        }
+        try key.requireLivingPair()
+        let fields = try CertificateFields(checking: der)
         let wanted = try await WorkerPool.operations.run(for: key.name, cost: type.cost(forBytes: 0)) { _ in
             try? KeyType.publicKey(parsing: fields.publicKey, as: type).encoded()
         }
@@ -152,5 +163,17 @@ package struct KeyPairService: Sendable {
             .invalidRequest,
             "the certificate has a public key that no version of \(key.name) has: have one issued for the key's own "
                 + "public key")
+    }
+}
+
+extension Key {
+    /// Whether the key is a pair whose primary version can be used.
+    func isListedPair(at now: Int64) -> Bool {
+        !algorithm.keyType.isSymmetric && obstacle(to: .process, version: primary, at: now) == nil
+    }
+
+    func requireLivingPair() throws(KMSError) {
+        guard !algorithm.keyType.isSymmetric else { throw KMSError(reason: .wrongPurpose, "\(name) is no key pair") }
+        guard !isDestroyed else { throw KMSError(reason: .destroyed, "the key \(name) is destroyed") }
     }
 }

@@ -16,9 +16,8 @@ package struct KeyService: Sendable {
     /// the placement has forgotten the idempotency key.
     package func createKey(
         _ text: String, algorithm: Algorithm, purpose: KeyModel.KeyPurpose? = nil, isExportable: Bool = false,
-        isReleasable: Bool = false, tags: [KeyTag], annotations: [any KeyAnnotation] = [], id: KeyID? = nil,
-        idempotencyKey: [UInt8],
-        in context: RequestContext
+        isReleasable: Bool = false, tags: [KeyTag], annotations: [any KeyAnnotation] = [],
+        pairAttributes: PairAttributes? = nil, id: KeyID? = nil, idempotencyKey: [UInt8], in context: RequestContext
     ) async throws(KMSError) -> Written<Key> {
         try await core.serve(.createKey, in: context) { call in
             let name = try KeyName(parsing: text)
@@ -31,6 +30,10 @@ package struct KeyService: Sendable {
             for annotation in annotations where !annotation.text.isEmpty {
                 try await core.requireFeatureLevel(FeatureLevel.resources, at: runtime, in: context)
                 key.attachments.append(try annotation.attachment(in: runtime.view))
+            }
+            if let pairAttributes {
+                key.attachments += try await KeyPairService(core: core).attachments(
+                    for: pairAttributes, of: name, tags: tags, at: runtime, call: &call)
             }
             let material = try await KeyMaterial.generate(algorithm, for: name)
             do {

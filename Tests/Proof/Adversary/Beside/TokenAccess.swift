@@ -73,7 +73,7 @@ struct TokenAccess: Sendable {
                 .key
         }
         let version = ObjectReference.Version(keyID: Array(key.id), number: 1, createdAt: key.created)
-        return ObjectReference(.privateKey, of: version, label: label)
+        return ObjectReference(.privateKey, of: version, name: label)
     }
 
     private func sign(_ number: Int) async throws {

@@ -14,7 +14,7 @@ package struct TokenSamples: Sendable {
 
     /// A private key of ECDSA.
     var key = ObjectReference(
-        .privateKey, of: .init(keyID: [UInt8](repeating: 7, count: 16), number: 1, createdAt: 9), label: "web")
+        .privateKey, of: .init(keyID: [UInt8](repeating: 7, count: 16), number: 1, createdAt: 9), name: "web")
 
     package init() {}
 
@@ -41,7 +41,10 @@ package struct TokenSamples: Sendable {
             .decrypt(.init(key, mechanism: CKM_RSA_PKCS_OAEP, hash: CKM_SHA256), [4, 5, 6]),
             .generatePair(
                 idempotencyKey: once, mechanism: CKM_EC_KEY_PAIR_GEN, publicHalf: publicHalf, privateHalf: privateHalf),
-            .create(idempotencyKey: once, stored), .destroy(idempotencyKey: once, key),
+            .create(idempotencyKey: once, stored), .destroy(idempotencyKey: once, .ofPair(key)),
+            .destroy(idempotencyKey: once, .issuer(name: "issuer-1")),
+            .setAttributes(idempotencyKey: once, .issuer(name: "issuer-1"), privateHalf),
+            .verify(.init(key, mechanism: CKM_ECDSA, hash: 0), continues: false, once + once, signature: once),
         ]
     }
 
@@ -62,7 +65,7 @@ struct TokenVolleys: Sendable {
             },
             Self.kind("half a large request", 0.005, .stay(for: 3000)) { large + $0.bytes(0...900_000) },
             Self.kind("an unknown version or request", 0.1, .server) { chance in
-                let head = chance.one(of: [[0, 1], [2, 1], [1, 0], [1, 11]] as [[UInt8]], else: [])
+                let head = chance.one(of: [[0, 1], [2, 1], [1, 0], [1, 13]] as [[UInt8]], else: [])
                 return .field(head + .field(pin) + chance.bytes(0...40))
             },
             Self.kind("requests that wait for no reply", 0.02, .deaf(for: 100)) { _ in

@@ -1,11 +1,12 @@
 import Adversary
 import KeyFormats
+import KeyModel
 import KeyOperations
 import PKCS11Daemon
 
 /// What hosts send to the PKCS #11 daemon, and the certificates that they store.
 enum TokenDecoders {
-    static let all = [request, certificate, certificateBody]
+    static let all = [request, certificate, certificateBody, issuerBody, attributesBody]
 
     /// A request that is well-formed is also interpreted, as far as that takes no node.
     private static let request = FuzzedDecoder(
@@ -14,11 +15,12 @@ enum TokenDecoders {
         decode: { try TokenRequest(decoding: $0) }, encode: { $0.encoded },
         and: { request in
             switch request.body {
-            case .sign(let use, let continues, let input):
+            case .sign(let use, let continues, let input), .verify(let use, let continues, let input, _):
                 _ = try? SignatureScheme(use, input, after: nil, continues: continues)
             case .generatePair(_, let mechanism, let publicHalf, let privateHalf):
                 _ = try? NewPair(mechanism: mechanism, publicHalf: publicHalf, privateHalf: privateHalf)
-            case .create(_, let template): _ = try? NewCertificate(template)
+            case .create(_, let template): _ = try? NewObject(template)
+            case .setAttributes(_, _, let template): _ = try? AttributeChange(template, of: Template())
             case .describeToken, .logIn, .find, .hashPart, .decrypt, .random, .destroy: break
             }
         })
@@ -36,6 +38,19 @@ enum TokenDecoders {
 
     private static let certificateBody = FuzzedDecoder(
         "key-certificate-body", from: "a table", isCanonical: true,
-        seeds: { [[1, 0, 0, 0, 0, 0, 0, 0, 9] + TokenSamples.certificate] },
+        seeds: {
+            let heads: [[UInt8]] = [[1, 0, 0, 0, 0, 0, 0, 0, 9], [2, 0, 0, 0, 0, 0, 0, 0, 9, 1, 0, 1, 65]]
+            return heads.map { $0 + TokenSamples.certificate }
+        },
         decode: { KeyCertificate(body: $0)?.body }, encode: { $0 })
+
+    private static let issuerBody = FuzzedDecoder(
+        "issuer-certificate-body", from: "a table", isCanonical: true,
+        seeds: { [IssuerCertificate(TokenSamples.certificate, objectID: [7], attributes: .init(label: [65])).body] },
+        decode: { IssuerCertificate(body: $0)?.body }, encode: { $0 })
+
+    private static let attributesBody = FuzzedDecoder(
+        "pair-attributes-body", from: "a table", isCanonical: true,
+        seeds: { [PairAttributes(label: [65], subject: [0x30, 0], restrictions: .unmodifiable).body] },
+        decode: { PairAttributes(body: $0)?.body }, encode: { $0 })
 }

@@ -12,6 +12,7 @@ extension SimulatedFederation {
     func followResources(entryAt index: LogIndex, of known: GroupHistory) {
         guard case .key(let outcome) = known.outcomes[index] else { return }
         let wraps = known.wraps
+        if case .rejected(.coded(let refusal)) = outcome, refusal.reason == .labelTaken { events.note(.labelRefused) }
         if case .resources = outcome, let payload = known.applied[index]?.payload,
             wraps.resources.isRepeated(accepting: payload)
         {
@@ -122,6 +123,7 @@ extension SimulatedFederation {
         checkAttachments(in: wraps)
         checkCredentials(among: shown, in: wraps)
         checkBindings(in: wraps.view)
+        if plan.faults.contains(.objects) { checkLabels(in: wraps.view) }
         checkPartnerRows(in: wraps.view)
         if plan.faults.contains(.leases) { checkLeases(in: wraps.view, of: group) }
         checkGrants(in: wraps)

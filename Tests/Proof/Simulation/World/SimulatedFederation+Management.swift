@@ -73,6 +73,9 @@ extension SimulatedFederation {
             if plan.faults.contains(.caches) { beginCaches() }
         }
         if plan.faults.contains([.objects, .turnover]) { operateObjects() }
+        if plan.faults.contains([.objects, .turnover, .resources]), !plan.faults.contains(.unmarkedHistories) {
+            operateLabels()
+        }
         exportKeys()
         if plan.hasDisaster { prepareDisaster() }
         if plan.hasNonVoters { beginNonVoters() }

@@ -142,7 +142,7 @@ package enum RareEvent: Int, Hashable, Sendable, CaseIterable {
     case resourceWriteRepeated, resourcesRestored, resourceDeletionRedone
     case attachmentRemoved, creationRepeated, tagsMerged, cancelledAndDisabled, rotatedAutomatically, grantReplaced
     case credentialRevoked, credentialRewrapped, credentialRestored, revocationRedone
-    case callerUnbound, partnerRemoved
+    case callerUnbound, partnerRemoved, labelRefused, labelDisplaced
     case accountCreated, accountRenewed, accountRemoved, pendingLeaseLost
     case secretConflict, secretWriteRepeated, secretVersionDropped, secretDestroyed, secretDestructionRedone
     case secretRenewed, scheduleStopped

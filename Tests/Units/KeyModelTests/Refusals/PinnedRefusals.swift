@@ -422,6 +422,7 @@ enum PinnedRefusals {
         2640 cacheAgeOutOfRange() invalidRequest
         2641 keyNotCacheable(key) invalidKeyState
         2642 versionStillCached(version,key,name) invalidKeyState
+        2660 labelTaken(tenant) alreadyExists
         2700 malformedSource() invalidRequest
         2701 noSuchSource(name) invalidRequest
         2702 tooManySources(count) quotaExceeded

@@ -119,7 +119,10 @@ struct ResourceMergeTests {
         let merged = ResourceKind.shipped.filter(\.isMerged).map(\.name)
         #expect(
             merged.filter { !$0.hasPrefix("kv-") }
-                == ["description", "mount", "cluster-records", "object-id", "key-certificate"])
+                == [
+                    "description", "mount", "cluster-records", "object-id", "key-certificate", "pair-attributes",
+                    "issuer-certificate",
+                ])
         for kind in ResourceKind.shipped where !kind.isMerged {
             #expect(
                 try refusal(adding: Self.resource(kind.name), to: group) == .restoredResourceInvalid, "\(kind.name)")

@@ -40,8 +40,10 @@ func sampleBytes(count: Int, seed: UInt8 = 0) -> [UInt8] { (0..<count).map { UIn
 
 extension RestoreFixture {
     /// A placement whose tenant `acme` has a tenant key and nothing under it.
-    static func withTenant(catalog: ResourceCatalog = .withSamples) throws -> RestoreFixture {
-        let group = try RestoreFixture(catalog: catalog)
+    static func withTenant(level: UInt32 = FeatureLevel.resources, catalog: ResourceCatalog = .withSamples) throws
+        -> RestoreFixture
+    {
+        let group = try RestoreFixture(level: level, catalog: catalog)
         try group.accept([ReplicaFixture.bodies[7]])
         return group
     }
@@ -137,9 +139,10 @@ extension RestoreFixture {
     }
 
     /// A new placement with the items of a backup.
-    static func restored(from items: [BackupItem], then opening: Restoration.Opening = .init()) throws -> RestoreFixture
-    {
-        let group = try RestoreFixture()
+    static func restored(
+        from items: [BackupItem], level: UInt32 = FeatureLevel.resources, then opening: Restoration.Opening = .init()
+    ) throws -> RestoreFixture {
+        let group = try RestoreFixture(level: level)
         try group.take(.begin(origin("x"), generation: 0, after: 0))
         for item in items { try group.take(.load([item], attempt: group.attempt)) }
         try group.take(.finish(opening, attempt: group.attempt))

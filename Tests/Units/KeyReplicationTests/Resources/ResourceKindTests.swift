@@ -11,7 +11,7 @@ struct ResourceKindTests {
 
     /// A placement with one resource of the kind, which has all that the kind allows.
     private func placement(with kind: ResourceKind) throws -> RestoreFixture {
-        let group = try RestoreFixture.withTenant()
+        let group = try RestoreFixture.withTenant(level: kind.featureLevel)
         let resource = Resource(kind.id(), body: [1, 2], dataKey: dataKey(7), expiresAt: Milliseconds.hour)
         try group.put(resource, stored: kind.has(.inMemory) ? nil : Self.stored)
         return group
@@ -56,7 +56,7 @@ struct ResourceKindTests {
     @Test(arguments: kinds) func `a restore brings it back if it is backed up`(kind: ResourceKind) throws {
         let source = try placement(with: kind)
         let items = try source.backup()
-        let target = try RestoreFixture.restored(from: items + items)
+        let target = try RestoreFixture.restored(from: items + items, level: kind.featureLevel)
         guard kind.has(.backedUp) else { return #expect(items.compactMap(\.resourceID) == []) }
         try expectWhole(kind, in: target)
         #expect(target.view.resource(kind.id()) == source.view.resource(kind.id()))
@@ -96,7 +96,7 @@ struct ResourceKindTests {
     }
 
     @Test(arguments: kinds) func `the restore of a tenant adds it as declared`(kind: ResourceKind) throws {
-        let group = try RestoreFixture.withTenant()
+        let group = try RestoreFixture.withTenant(level: kind.featureLevel)
         let put = ResourceChange.put(Resource(kind.id(), dataKey: dataKey(7)), expectedGeneration: 0)
         let add = RestoreStep.addResources([put], backup: "b")
         #expect(try group.refusal(ofStep: add) == .partialRestoreNotBegun)
@@ -107,7 +107,7 @@ struct ResourceKindTests {
 
     @Test(arguments: kinds.filter { $0.has(.restoredWithTenant) })
     func `the restore of a tenant may renew its generation, and change nothing else`(kind: ResourceKind) throws {
-        let group = try RestoreFixture.withTenant()
+        let group = try RestoreFixture.withTenant(level: kind.featureLevel)
         let resource = Resource(kind.id(), body: [1])
         try group.put(resource)
         try group.take(.beginPartial(PartialRestore(backup: "b", tenant: RestoreFixture.name.tenant, key: nil)))
@@ -196,6 +196,8 @@ struct ResourceKindTests {
             "44 lease level 5 traits 26",
             "45 ended-lease level 5 traits 26",
             "46 lease-renewal level 5 traits 10",
+            "70 pair-attributes level 6 traits 270",
+            "71 issuer-certificate level 6 traits 14",
         ]
         let declared = ResourceKind.shipped.map {
             "\($0.number) \($0.name) level \($0.featureLevel) traits \($0.traits.rawValue)"

@@ -72,6 +72,7 @@ struct SimulatedFederationTests {
         ([.caches, .resources, .turnover, .partitions], [.cacheServed, .cacheOutlivedKey, .cacheRenewalRefused]),
         ([.caches, .approvals, .crashes], [.cacheRaiseApproved]),
         ([.approvals, .turnover, .crashes], [.versionExported]),
+        ([.objects, .resources, .turnover, .partitions], [.labelRefused, .labelDisplaced]),
         (
             [.objects, .resources, .turnover, .crashes, .shortLogs],
             [.objectActivated, .objectNameRefused, .objectNameDropped, .rawKeyNotRotated]

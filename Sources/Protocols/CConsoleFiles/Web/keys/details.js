@@ -174,6 +174,7 @@ function properties(key) {
     ["Generation", key.generation],
     ["ID", fixed(key.id)],
     ["ARN", fixed(key.arn)],
+    ["PKCS #11 label", key.objectLabel],
     ["PKCS #11 ID", key.objectId && fixed(key.objectId)],
     ["Tags", chips(key.tags) ?? absent()],
   ]);

@@ -59,6 +59,7 @@
  * @property {string} [description]
  * @property {Cluster[]} [clusters]
  * @property {string} [objectId]
+ * @property {string} [objectLabel]
  * @property {Certificate[]} [certificates]
  * @property {string} [kmipId]
  * @property {KmipObject[]} [kmipObjects]

@@ -1,5 +1,7 @@
+import Bytes
 import CPKCS11
-import KeyFormats
+import ClientAPI
+import FoundationEssentials
 import KeyModel
 
 /// What the templates of C_GenerateKeyPair ask for.
@@ -14,12 +16,16 @@ package struct NewPair {
         CKA_DESTROYABLE, CKA_ALWAYS_AUTHENTICATE, CKA_WRAP_WITH_TRUSTED, CKA_TRUSTED,
     ]
 
+    private static let labelBytesInName = 64
+
     let kind: PairKind
     let purpose: KeyPurpose
-    /// Empty if the templates have none.
-    let label: String
+    /// Its label is empty if the templates have none.
+    let attributes: Claviger_V1_PairAttributes
     /// Empty if the templates have none.
     let id: [UInt8]
+
+    var label: [UInt8] { Array(attributes.label) }
 
     package init(mechanism: UInt, publicHalf: Template, privateHalf: Template) throws(TokenError) {
         try Self.check(publicHalf, as: CKO_PUBLIC_KEY)
@@ -42,8 +48,23 @@ package struct NewPair {
         guard kind.algorithm.purposes.contains(purpose) else {
             throw TokenError(CKR_TEMPLATE_INCONSISTENT, "a key on a curve can only sign here: set CKA_SIGN")
         }
-        label = String(decoding: shared[CKA_LABEL] ?? [], as: UTF8.self)
         id = shared[CKA_ID] ?? []
+        var attributes = Claviger_V1_PairAttributes()
+        attributes.label = Data(shared[CKA_LABEL] ?? [])
+        attributes.subject = Data(privateHalf[CKA_SUBJECT] ?? publicHalf[CKA_SUBJECT] ?? [])
+        attributes.unmodifiable = try [publicHalf.flag(CKA_MODIFIABLE), privateHalf.flag(CKA_MODIFIABLE)].contains(
+            false)
+        attributes.lastingPublicKey = try publicHalf.flag(CKA_DESTROYABLE) == false
+        attributes.noVerifying = try publicHalf.flag(CKA_VERIFY) == false
+        self.attributes = attributes
+    }
+
+    /// A name that reminds people of the label, as `root-ca-3fa94c1e07b2d658`.
+    func name(ending: ArraySlice<UInt8>) -> String {
+        let lowered = label.prefix(Self.labelBytesInName).map { (0x41...0x5A).contains($0) ? $0 + 0x20 : $0 }
+        let words = lowered.split { !(0x61...0x7A).contains($0) && !(0x30...0x39).contains($0) }
+        let beginning = words.isEmpty ? ["key"] : words.map { String(decoding: $0, as: UTF8.self) }
+        return (beginning + [Hexadecimal.encode(ending)]).joined(separator: "-")
     }
 
     private static func check(_ half: Template, as objectClass: UInt) throws(TokenError) {
@@ -78,44 +99,5 @@ package struct NewPair {
                 CKR_ATTRIBUTE_VALUE_INVALID, "an RSA key has 2048, 3072 or 4096 bits, and the exponent 65537")
         }
         return kind
-    }
-}
-
-/// What the template of C_CreateObject asks for. The object gets the label and the id of its key, and its other
-/// attributes from the certificate itself.
-package struct NewCertificate {
-    private static let known: Set<UInt> = [
-        CKA_CLASS, CKA_TOKEN, CKA_PRIVATE, CKA_LABEL, CKA_ID, CKA_CERTIFICATE_TYPE, CKA_CERTIFICATE_CATEGORY, CKA_VALUE,
-        CKA_SUBJECT, CKA_ISSUER, CKA_SERIAL_NUMBER, CKA_PUBLIC_KEY_INFO, CKA_START_DATE, CKA_END_DATE, CKA_TRUSTED,
-        CKA_MODIFIABLE, CKA_COPYABLE, CKA_DESTROYABLE,
-    ]
-
-    let der: [UInt8]
-    let publicKey: [UInt8]
-
-    package init(_ template: Template) throws(TokenError) {
-        guard let objectClass = try template.number(CKA_CLASS) else {
-            throw TokenError(CKR_TEMPLATE_INCOMPLETE, "CKA_CLASS is missing")
-        }
-        guard objectClass == CKO_CERTIFICATE, try template.number(CKA_CERTIFICATE_TYPE) ?? CKC_X_509 == CKC_X_509 else {
-            throw TokenError(
-                CKR_ATTRIBUTE_VALUE_INVALID,
-                "only X.509 certificates can be written: bring a key with `claviger key import`")
-        }
-        try template.check(knowing: Self.known)
-        guard try template.flag(CKA_TOKEN) == true else {
-            throw TokenError(CKR_TEMPLATE_INCONSISTENT, "there are no session objects: set CKA_TOKEN")
-        }
-        try template.refuse(CKA_PRIVATE, being: true, because: "certificates are visible without a login")
-        try template.refuse(CKA_TRUSTED, being: true, because: "no certificate can be marked as trusted")
-        try template.refuse(CKA_DESTROYABLE, being: false, because: "only a policy can keep a certificate in place")
-        guard let value = template[CKA_VALUE] else { throw TokenError(CKR_TEMPLATE_INCOMPLETE, "CKA_VALUE is missing") }
-        guard let fields = CertificateFields(der: value) else {
-            throw TokenError(
-                CKR_ATTRIBUTE_VALUE_INVALID,
-                "CKA_VALUE is not one X.509 certificate in DER of at most \(CertificateFields.maximumBytes) bytes")
-        }
-        der = value
-        publicKey = fields.publicKey
     }
 }
