@@ -116,7 +116,8 @@ deps-vault: deps-vault-servers ## install the clients of Vault that the long tes
 	@tools/install-vault-clients
 
 deps-pkcs11: deps-interop ## install the programs that load libclaviger-pkcs11.so in the long tests
-	@tools/install-packages binutils gnutls-bin libengine-pkcs11-openssl libpcre2-8-0 openjdk-17-jdk-headless
+	@tools/install-packages binutils gnutls-bin libengine-pkcs11-openssl libnss3-tools libpcre2-8-0 \
+		openjdk-17-jdk-headless
 	@$(MAKE) --no-print-directory --silent $(NGINX)/usr/sbin/nginx
 
 # Unpacked only: installing the package would start a server.

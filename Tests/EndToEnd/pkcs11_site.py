@@ -13,12 +13,13 @@ from enum import IntEnum
 from pathlib import Path
 from typing import Any, Self
 
+import pytest
 from cryptography import x509
 from cryptography.hazmat.primitives import hashes, serialization
 from cryptography.hazmat.primitives.asymmetric import ec, utils
 from pkcs11_host import Number, Room, Triples
 
-from local_federation import ROOT, Federation, Server
+from local_federation import ROOT, Federation, Programs, Server
 from local_federation.federation import TRUST_DOMAIN
 
 SOURCES = ROOT / "Sources/Protocols/CPKCS11Module"
@@ -102,11 +103,13 @@ class Token:
         federation.claviger("ca", "issue", "--ca", ".local/ca", "--uri", self.principal, "--out", name)
         federation.allow(placement="eu", tenant=name, actions=EVERYTHING)
         self.allow(rights)
-        command = ["claviger", "pkcs11", "serve", self.tenant, "--identity", name, "--socket", self.socket.name]
-        command += ["--pin-file", str(self.pin_file), *options]
-        self.server = Server(
-            command, log=federation.folder / f"{name}.log", environment=federation.programs.environment()
-        )
+        self._command = ["claviger", "pkcs11", "serve", self.tenant, "--identity", name, "--socket", self.socket.name]
+        self._command += ["--pin-file", str(self.pin_file), *options]
+        self.install(federation.programs)
+
+    def install(self, programs: Programs) -> None:
+        """The next start runs the daemon of these programs."""
+        self.server = Server(self._command, log=self.socket.with_suffix(".log"), environment=programs.environment())
 
     def __enter__(self) -> Self:
         try:
@@ -141,6 +144,11 @@ class Token:
         """Runs a `claviger key` command as the operator."""
         return self.federation.json("key", command, f"{self.tenant}/{label}", *arguments)
 
+    def states(self) -> dict[str, str]:
+        """Returns the state of each of the tenant's keys, by the last part of its name."""
+        listed = self.federation.json("key", "list", f"{self.tenant}/")
+        return {key["name"].rpartition("/")[2]: key["state"] for key in listed}
+
     def public_key(self, label: str) -> Any:
         printed = self.federation.claviger("key", "public", f"{self.tenant}/{label}").stdout
         return serialization.load_pem_public_key(printed)
@@ -165,6 +173,10 @@ def build_sanitized(folder: Path, *options: str) -> Path:
 
 class Refused(Exception):
     """A call has returned something other than CKR_OK. The message is the result's name without CKR_."""
+
+
+def refused(name: str) -> Any:
+    return pytest.raises(Refused, match=f"^{name}$")
 
 
 class Host:
@@ -268,6 +280,16 @@ class Host:
         self.call("C_SignInit", self.session, how or mechanism(CKM.ECDSA), key)
         signature, length = self.call("C_Sign", self.session, data, len(data), Room(512), Number(512))
         return signature[:length]
+
+    def verify(self, key: int, data: bytes, signature: bytes, how: Triples | None = None) -> None:
+        self.call("C_VerifyInit", self.session, how or mechanism(CKM.ECDSA), key)
+        self.call("C_Verify", self.session, data, len(data), signature, len(signature))
+
+    def set(self, handle: int, **values: Any) -> None:
+        self.call("C_SetAttributeValue", self.session, handle, *template(**values))
+
+    def destroy(self, handle: int) -> None:
+        self.call("C_DestroyObject", self.session, handle)
 
     def generate(self, kind: int = CKM.EC_KEY_PAIR_GEN, public: Any = None, **private: Any) -> list[int]:
         """Returns the handles of the public and the private key."""

@@ -17,12 +17,11 @@ from pkcs11_site import (
     PIN,
     UNAVAILABLE,
     Host,
-    Refused,
     Token,
     certificate_for,
     der,
     mechanism,
-    template,
+    refused,
     verify_ecdsa,
     words,
 )
@@ -30,10 +29,6 @@ from pkcs11_site import (
 TEXT = b"order 7"
 DIGEST = hashlib.sha256(TEXT).digest()
 YES, NO = b"\1", b"\0"
-
-
-def refused(name: str):
-    return pytest.raises(Refused, match=f"^{name}$")
 
 
 @pytest.fixture(scope="module")
@@ -164,9 +159,9 @@ def test_private_keys_require_the_login_and_stay_inside(host, token):
     code, values = host.result("C_GetAttributeValue", host.session, key, wanted, 4)
     assert code == "ATTRIBUTE_SENSITIVE"
     assert values == [(UNAVAILABLE, bytes(64)), (UNAVAILABLE, b""), (UNAVAILABLE, bytes(5)), (2, b"\7\0")]
-    assert host.result("C_SetAttributeValue", host.session, key, *template(LABEL="x"))[0] == "ATTRIBUTE_READ_ONLY"
+    with refused("ATTRIBUTE_READ_ONLY"):
+        host.set(key, SENSITIVE=False)
     assert host.result("C_DestroyObject", host.open(may_write=False), key) == ["SESSION_READ_ONLY"]
-    assert host.result("C_DestroyObject", host.session, public) == ["ACTION_PROHIBITED"]
     assert host.result("C_WrapKey", host.session, None, key, key, None, None) == ["FUNCTION_NOT_SUPPORTED"]
 
     # Closing the last session ends the login.
@@ -198,7 +193,7 @@ def test_templates_that_cannot_be_kept_make_no_key(host):
         ("TEMPLATE_INCOMPLETE", [rsa, {}], {}),
         ("ATTRIBUTE_VALUE_INVALID", [rsa, {"MODULUS_BITS": 1024}], {}),
         ("ATTRIBUTE_VALUE_INVALID", [rsa, {"MODULUS_BITS": 2048, "PUBLIC_EXPONENT": b"\3"}], {}),
-        ("ATTRIBUTE_VALUE_INVALID", [], {"LABEL": "../other/key"}),
+        ("ATTRIBUTE_VALUE_INVALID", [], {"LABEL": "l" * 1025}),
         ("ATTRIBUTE_VALUE_INVALID", [], {"ID": bytes(256)}),
         ("ATTRIBUTE_VALUE_INVALID", [], {"SUBJECT": bytes(60_001)}),
         ("ATTRIBUTE_VALUE_INVALID", [], {"SIGN": b""}),
@@ -214,14 +209,13 @@ def test_templates_that_cannot_be_kept_make_no_key(host):
 def test_a_handle_and_a_certificate_belong_to_one_version(host, token):
     old, public = generated(host, "web", ID=b"\x0a\x0b")
     first = certificate_for(public, filler=15_900)
-    replaced = host.store(der(certificate_for(public)), LABEL="any name")
+    replaced = host.store(der(certificate_for(public)), LABEL="web", ID=b"any id")
     stored = host.store(der(first))
     assert host.find(CLASS=CKO.CERTIFICATE, ID=b"\x0a\x0b") == [stored] != [replaced]
     expected = [b"web", der(first), first.subject.public_bytes(), first.issuer.public_bytes(), words(0)]
     assert host.attributes(stored, "LABEL", "VALUE", "SUBJECT", "ISSUER", "CERTIFICATE_TYPE") == expected
     assert host.attributes(stored, "START_DATE", "URL", "JAVA_MIDP_SECURITY_DOMAIN") == [b"", b"", words(0)]
-    stranger = ec.generate_private_key(ec.SECP256R1()).public_key()
-    for wrong in [der(certificate_for(stranger)), der(certificate_for(public, filler=16_400)), der(first)[:-1]]:
+    for wrong in [der(certificate_for(public, filler=16_400)), der(first)[:-1]]:
         with refused("ATTRIBUTE_VALUE_INVALID"):
             host.store(wrong)
 
@@ -246,6 +240,18 @@ def test_a_handle_and_a_certificate_belong_to_one_version(host, token):
     assert host.find(LABEL="web") == []
     with refused("KEY_HANDLE_INVALID"):
         host.sign(new, DIGEST)
+
+
+def test_a_signer_is_set_up_under_any_label_and_deleted_again(host):
+    public, key = host.generate(LABEL="Root CA")
+    host.set(key, ID=b"\x0c", LABEL="Former CA")
+    assert host.find(ID=b"\x0c", LABEL="Former CA") == [key, public]
+    host.verify(public, DIGEST, host.sign(key, DIGEST))
+    issuer = host.store(der(certificate_for(ec.generate_private_key(ec.SECP256R1()).public_key())), LABEL="Issuer")
+    assert host.find(LABEL="Issuer") == [issuer]
+    for handle in (public, key, issuer):
+        host.destroy(handle)
+    assert host.generate(LABEL="Former CA") == host.find(LABEL="Former CA")[::-1]
 
 
 def test_a_disabled_key_is_not_listed_and_does_not_sign(host, token):

@@ -24,7 +24,7 @@ _NEEDS = {
     "spawning": _RELEASES,
     "integration": _RELEASES,
     "pytest": _RELEASES,
-    "pytest-long": (*_RELEASES, "deps-go", "deps-key-services", "deps-vault-servers"),
+    "pytest-long": (*_RELEASES, "deps-go", "deps-key-services", "deps-vault-servers", "deps-pkcs11"),
     "promises": _RELEASES,
     "aws-clients": (*_RELEASES, "deps-aws"),
     "vault-clients": (*_RELEASES, "deps-vault"),

@@ -20,7 +20,7 @@ NGINX = ROOT / ".build/nginx/usr/sbin/nginx"
 GUIDE = (ROOT / "docs/guides/pkcs11.md").read_text(encoding="utf-8")
 
 needs_programs = pytest.mark.skipif(
-    not (NGINX.exists() and all(map(shutil.which, ["pkcs11-tool", "p11tool", "ssh-keygen", "jarsigner"]))),
+    not (NGINX.exists() and all(map(shutil.which, ["pkcs11-tool", "p11tool", "ssh-keygen", "jarsigner", "certutil"]))),
     reason="SKIPPED: programs that use PKCS #11 are missing; run make deps-pkcs11",
 )
 

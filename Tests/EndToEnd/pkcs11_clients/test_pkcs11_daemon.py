@@ -62,11 +62,11 @@ def test_the_token_shows_only_its_own_keys_on_all_pages(token, host):
     for name, arguments, private in [
         ("ATTRIBUTE_VALUE_INVALID", [], {"LABEL": "other"}),
         ("ATTRIBUTE_VALUE_INVALID", [], {"LABEL": "wiki"}),
-        ("TEMPLATE_INCOMPLETE", [], {}),
         ("MECHANISM_INVALID", [CKM.EC_EDWARDS_KEY_PAIR_GEN, {"EC_PARAMS": b"\6\3\x2b\x65\x70"}], {"LABEL": "web-new"}),
     ]:
         with pytest.raises(Refused, match=f"^{name}$"):
             host.generate(*arguments, **private)
+    assert host.attributes(host.generate()[1], "LABEL")[0].startswith(b"web-key-")
 
 
 def test_a_search_does_not_page_through_keys_that_the_token_hides(token, host):
@@ -184,8 +184,8 @@ def test_the_daemon_warns_of_slips_that_it_can_live_with(shared_federation, sani
         assert f"{token.tenant}/one and {token.tenant}/two have the same ID" in token.log()
 
         with pytest.raises(Refused, match=r"^ATTRIBUTE_VALUE_INVALID$"):
-            host.generate(LABEL="My Key")
-        assert "must be a key's name" in token.log() and "--keys" not in token.log()
+            host.generate(LABEL="one")
+        assert "has this label" in token.log() and "--keys" not in token.log()
 
 
 def test_storing_a_certificate_that_serves_no_program_warns(token):

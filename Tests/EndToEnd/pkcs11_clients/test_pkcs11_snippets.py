@@ -87,6 +87,14 @@ def test_java_signs_a_jar(reader):
     assert "jar verified" in reader.run("jarsigner -J-Duser.language=en -verify app.jar").text
 
 
+def test_nss_makes_a_request_and_imports_its_certificate(reader):
+    request, storing = snippets("NSS")
+    reader.run(request)
+    reader.run("""openssl req -x509 -newkey rsa:2048 -nodes -keyout issuer.key -subj /CN=issuer -out issuer.pem
+        openssl x509 -req -in mail.csr -CA issuer.pem -CAkey issuer.key -out mail.pem""")
+    assert re.search(r"^eu.acme:Mail +u,u,u", reader.run(storing).text, re.MULTILINE)
+
+
 def test_nginx_serves_both_versions_of_tls_across_a_restart_of_the_daemon(reader):
     with Website(reader).running() as website:
         assert website.visit(ssl.TLSVersion.TLSv1_2).isdigit()

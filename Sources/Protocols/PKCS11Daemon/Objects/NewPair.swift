@@ -44,7 +44,10 @@ package struct NewPair {
         guard try shared.number(CKA_KEY_TYPE) ?? kind.keyType == kind.keyType else {
             throw TokenError(CKR_TEMPLATE_INCONSISTENT, "CKA_KEY_TYPE does not fit the mechanism")
         }
-        purpose = try privateHalf.flag(CKA_SIGN) == true ? .signVerify : .encryptDecrypt
+        // Signing is all that a key on a curve can do here, so a template that names no use means that.
+        let namesUse = try [privateHalf.flag(CKA_DERIVE), privateHalf.flag(CKA_DECRYPT)].contains(true)
+        let signs = try privateHalf.flag(CKA_SIGN) ?? (kind.keyType != CKK_RSA && !namesUse)
+        purpose = signs ? .signVerify : .encryptDecrypt
         guard kind.algorithm.purposes.contains(purpose) else {
             throw TokenError(CKR_TEMPLATE_INCONSISTENT, "a key on a curve can only sign here: set CKA_SIGN")
         }
