@@ -50,7 +50,7 @@ extension PolicyService {
             }
             if isResolved, action == .tagKey, decision.isAllowed {
                 var onName = request
-                onName.target.key = named.key
+                onName.target = named.tagged(request.target.tags)
                 if !core.access.decide(onName, by: policies).isAllowed {
                     notes.append("tagKey is allowed on the key, but not on the alias's name \(named.path)")
                 }
