@@ -2,6 +2,7 @@
 
 import socket
 import struct
+import time
 import uuid
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
@@ -46,13 +47,18 @@ Tag = _numbers(
     ServerVersion=12f ProductName=131 ClusterInfo=134 AttributeReference=13b CurrentAttribute=13c NewAttribute=13d
     Ephemeral=154 OriginalCreationDate=bc RNGParameters=d9 RNGAlgorithm=da RandomNumberGenerator=de AlwaysSensitive=121
     NeverExtractable=123 ShortUniqueIdentifier=136 ProtectionStorageMask=15e ProtectionStorageMasks=15f
-    ClientCorrelationValue=105""",
+    ClientCorrelationValue=105 BatchOrderOption=10 CompromiseOccurrenceDate=21 Credential=23 CredentialType=24
+    CredentialValue=25 KeyCompressionType=41 LeaseTime=49 Offset=58 OpaqueDataType=59 OpaqueDataValue=5a OpaqueObject=5b
+    ProcessStartDate=67 ProtectStopDate=68 Template=90 Username=99 VendorExtension=9c Fresh=a8 KeyValueLocation=b8
+    KeyValueLocationValue=b9 KeyValueLocationType=ba KeyValuePresent=bb AlternativeName=bf AlternativeNameValue=c0
+    AlternativeNameType=c1 AttestationCapableIndicator=d3 ProfileInformation=eb ProfileName=ec Description=fc
+    Comment=fd""",
 )
 Operation = _numbers(
     "Operation",
     """Create=1 CreateKeyPair=2 Register=3 ReKey=4 Locate=8 Get=a GetAttributes=b GetAttributeList=c AddAttribute=d
     ModifyAttribute=e DeleteAttribute=f Activate=12 Revoke=13 Destroy=14 Query=18 DiscoverVersions=1e Encrypt=1f
-    Decrypt=20 Sign=21""",
+    Decrypt=20 Sign=21 Check=9 ObtainLease=10 DeriveKey=5 Archive=15""",
 )
 Reason = _numbers(
     "Reason",
@@ -60,14 +66,14 @@ Reason = _numbers(
     MissingData=6 InvalidField=7 FeatureNotSupported=8 CryptographicFailure=a IllegalOperation=b PermissionDenied=c
     KeyFormatTypeNotSupported=10 MultiValuedAttribute=1e AttributeInstanceNotFound=20 AttributeNotFound=21
     AttributeSingleValued=23 InvalidObjectType=30 GeneralFailure=100 ApplicationNamespaceNotSupported=f
-    ProtectionStorageUnavailable=44""",
+    ProtectionStorageUnavailable=44 IncompatibleCryptographicUsageMask=29""",
 )
 LAST_TAG = {V10: 0xA1, V11: 0xB7, V12: 0xD3, V13: 0xF7, V14: 0x124, V20: 0x165}
 REMOVED_IN_V20 = (Tag.AttributeIndex, Tag.OperationPolicyName, Tag.TemplateAttribute)
 
-STRUCTURE, INTEGER, ENUMERATION, BOOLEAN, TEXT, BYTES, DATE, EXTENDED_DATE = 1, 2, 5, 6, 7, 8, 9, 11
-_NUMBER_FORMATS = {INTEGER: ">i", ENUMERATION: ">I", BOOLEAN: ">Q", DATE: ">q", EXTENDED_DATE: ">q"}
-SYMMETRIC_KEY, PUBLIC_KEY, PRIVATE_KEY, SECRET_DATA = 2, 3, 4, 7
+STRUCTURE, INTEGER, ENUMERATION, BOOLEAN, TEXT, BYTES, DATE, INTERVAL, EXTENDED_DATE = 1, 2, 5, 6, 7, 8, 9, 10, 11
+_NUMBER_FORMATS = {INTEGER: ">i", ENUMERATION: ">I", BOOLEAN: ">Q", DATE: ">q", INTERVAL: ">I", EXTENDED_DATE: ">q"}
+SYMMETRIC_KEY, PUBLIC_KEY, PRIVATE_KEY, TEMPLATE, SECRET_DATA, OPAQUE_OBJECT = 2, 3, 4, 6, 7, 8
 PRE_ACTIVE, ACTIVE, DEACTIVATED, COMPROMISED = 1, 2, 3, 4
 AES, RSA = 3, 4
 SIGN, VERIFY, ENCRYPT, DECRYPT = 1, 2, 4, 8
@@ -125,12 +131,21 @@ class Date:
     seconds: float
 
 
+@dataclass(frozen=True)
+class Interval:
+    """Marks seconds as an Interval."""
+
+    seconds: int
+
+
 def item(tag: int, value: Any) -> Item:
     """Makes an item whose type follows from the value. A list of items gives a structure."""
     if isinstance(value, Enum):
         return Item(tag, ENUMERATION, value.number)
     if isinstance(value, Date):
         return Item(tag, DATE, int(value.seconds))
+    if isinstance(value, Interval):
+        return Item(tag, INTERVAL, value.seconds)
     if isinstance(value, list | tuple):
         return Item(tag, STRUCTURE, tuple(value))
     return Item(tag, {bool: BOOLEAN, int: INTEGER, str: TEXT, bytes: BYTES}[type(value)], value)
@@ -172,6 +187,10 @@ def request(version: Version, items: Sequence[Item], **header: Any) -> bytes:
 def name(text: str) -> tuple[str, Any]:
     """The attribute Name."""
     return "Name", fields(NameValue=text, NameType=Enum(1))
+
+
+def from_now(seconds: float) -> Date:
+    return Date(time.time() + seconds)
 
 
 def fresh() -> str:
@@ -280,6 +299,34 @@ class Client:
         content = item(Tag.SecretData, fields(SecretDataType=Enum(1), KeyBlock=block))
         answer = self.call("Register", self.template(*attributes), content, ObjectType=Enum(SECRET_DATA))
         return answer[Tag.UniqueIdentifier]
+
+    def register_opaque(self, data: bytes, *attributes: tuple[str, Any]) -> str:
+        content = item(Tag.OpaqueObject, fields(OpaqueDataType=Enum(0x80000001), OpaqueDataValue=data))
+        answer = self.call("Register", self.template(*attributes), content, ObjectType=Enum(OPAQUE_OBJECT))
+        return answer[Tag.UniqueIdentifier]
+
+    def create_pair(self, private_mask: int, public_mask: int, *common: tuple[str, Any]) -> list[str]:
+        """Returns the IDs of the private and the public half of an RSA key."""
+        shared = self.template(
+            ("Cryptographic Algorithm", Enum(RSA)), ("Cryptographic Length", 2048), *common, of="Common"
+        )
+        private = self.template(("Cryptographic Usage Mask", private_mask), of="PrivateKey")
+        public = self.template(("Cryptographic Usage Mask", public_mask), of="PublicKey")
+        return [half.value for half in self.call("CreateKeyPair", shared, private, public).value]
+
+    def rekey(self, identifier: str, *attributes: tuple[str, Any], **options: Any) -> str:
+        answer = self.call("ReKey", self.template(*attributes), UniqueIdentifier=identifier, **options)
+        return answer[Tag.UniqueIdentifier]
+
+    def add(self, identifier: str, attribute_name: str, value: Any, operation: str = "AddAttribute") -> None:
+        new = self.attribute(attribute_name, value)
+        self.call(operation, new if self.version < V20 else item(Tag.NewAttribute, [new]), UniqueIdentifier=identifier)
+
+    def modify(self, identifier: str, attribute_name: str, value: Any) -> None:
+        self.add(identifier, attribute_name, value, "ModifyAttribute")
+
+    def destroy(self, identifier: str) -> None:
+        self.call("Destroy", UniqueIdentifier=identifier)
 
     def get(self, identifier: str, **options: Any) -> bytes:
         content = self.call("Get", UniqueIdentifier=identifier, **options).value[-1]

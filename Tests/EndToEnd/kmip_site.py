@@ -146,7 +146,7 @@ class KMIPSite:
         ]
         if actions:
             self.federation.allow(placement="eu", tenant=tenant, actions=actions, principal=principal)
-            self._await_holders()
+            self.await_holders()
         return KMIPCaller(name, tenant, principal, str(folder / "cert.pem"), str(folder / "key.pem"))
 
     def issue(self, name: str, folder: Path) -> str:
@@ -182,7 +182,7 @@ class KMIPSite:
             plain.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
             return context.wrap_socket(plain, server_hostname=HOST, session=session)
 
-    def _await_holders(self) -> None:
+    def await_holders(self) -> None:
         """A list is confirmed by a quorum, so the node that answers it has all earlier changes."""
         for node in self.federation.json("local", "status"):
             if node["node"] in HOLDERS and node["state"] == "running":

@@ -3,7 +3,7 @@
 import json
 
 import pytest
-from kmip_messages import ACTIVE, PRE_ACTIVE, KMIPError, name
+from kmip_messages import ACTIVE, OPAQUE, PRE_ACTIVE, Enum, KMIPError, Tag, name
 from kmip_tenant import new_tenant
 
 MATERIAL = bytes(range(64, 96))
@@ -66,3 +66,23 @@ def test_a_cancelled_destruction_brings_back_the_state_and_the_name_unless_that_
     assert acme.client.locate(("x-mark", "b")) == [second] and acme.client.get(second) == MATERIAL
     assert acme.client.values(first, "State") == [PRE_ACTIVE]
     assert acme.client.values(acme.client.activate(first), "State") == [ACTIVE]
+
+
+def test_the_keys_of_pg_tde_and_rook_come_back_as_they_were_registered(acme):
+    client = acme.client
+    assert client.get(client.register(MATERIAL, KeyCompressionType=Enum(1))) == MATERIAL
+    # Rook's real passphrases have 128 bytes, whatever length it declares.
+    for material in (MATERIAL, MATERIAL * 4):
+        block = {"KeyFormatType": Enum(OPAQUE), "CryptographicLength": 256}
+        identifier = client.register(material, ("Cryptographic Usage Mask", 0x40), **block)
+        answer = client.call("Get", UniqueIdentifier=identifier).one(Tag.SymmetricKey, Tag.KeyBlock)
+        assert (answer.one(Tag.KeyValue)[Tag.KeyMaterial], answer[Tag.CryptographicLength]) == (material, 256)
+        client.destroy(identifier)
+
+
+def test_a_replacement_has_the_name_and_the_tags_of_its_predecessor(acme):
+    old = acme.json(f"key create {acme.scope}/disks --algorithm raw-aes-128 --releasable tier=gold")["kmipId"]
+    new = acme.client.rekey(old)
+    assert acme.client.locate(name("disks")) == [new] and acme.client.get(new) != acme.client.get(old)
+    shown = acme.json(f"key show {acme.key(new)}")
+    assert (shown["tags"], shown["algorithm"], shown["state"]) == ({"tier": "gold"}, "raw-aes-128", "active")

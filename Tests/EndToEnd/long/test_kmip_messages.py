@@ -67,7 +67,7 @@ def test_query_and_discover_versions_name_only_what_works(client):
     for version in VERSIONS:
         answer = client.speaking(version).call("Query", *(item(Tag.QueryFunction, Enum(n)) for n in range(1, 16)))
         operations = set(answer.values(Tag.Operation))
-        assert Operation.ReKey not in operations and Operation.Get in operations
+        assert Operation.Archive not in operations and Operation.Get in operations
         assert (Operation.DiscoverVersions in operations) == (version >= V11)
         assert (Operation.Sign in operations) == (version >= V12)
         assert answer[Tag.VendorIdentification] == "Claviger"
@@ -78,7 +78,7 @@ def test_query_and_discover_versions_name_only_what_works(client):
 
 
 def test_an_operation_that_its_version_lacks_is_not_supported(client):
-    for version, operation in ((V10, "DiscoverVersions"), (V11, "Encrypt"), (V20, "ReKey")):
+    for version, operation in ((V10, "DiscoverVersions"), (V11, "Encrypt"), (V20, "Archive")):
         with pytest.raises(KMIPError, match="OperationNotSupported"):
             client.speaking(version).call(operation)
 

@@ -128,10 +128,10 @@ def test_custom_values_of_every_type_come_back_as_they_were(client):
 def test_a_template_is_refused_for_what_nothing_would_enforce_or_what_contradicts_itself(client):
     label = name(fresh())
     for reason, attributes in [
-        ("FeatureNotSupported", [("Deactivation Date", Date(time.time() + 60))]),
-        ("FeatureNotSupported", [("Activation Date", Date(time.time() + 3600))]),
+        ("InvalidField", [("Deactivation Date", Date(2**62))]),
+        ("InvalidField", [("Protect Stop Date", "soon")]),
         ("FeatureNotSupported", [("Usage Limits", [])]),
-        ("FeatureNotSupported", [("Cryptographic Parameters", fields(BlockCipherMode=CBC))]),
+        ("InvalidField", [("Cryptographic Parameters", fields(BlockCipherMode="CBC"))]),
         ("FeatureNotSupported", [("y-servers", "own")]),
         ("PermissionDenied", [("State", Enum(ACTIVE))]),
         ("PermissionDenied", [("Unique Identifier", str(uuid.uuid4()))]),
@@ -168,10 +168,9 @@ def test_an_activation_date_activates_only_a_pre_active_key(client):
     earlier = int(time.time()) - 3600
     assert client.values(client.create(("Activation Date", Date(earlier))), "Activation Date") == [earlier]
     made = client.create()
-    with refused("FeatureNotSupported"):
-        change(client, "AddAttribute", made, ("Activation Date", Date(time.time() + 3600)))
+    change(client, "AddAttribute", made, ("Activation Date", Date(time.time() + 3600)))
     assert client.values(made, "State") == [PRE_ACTIVE]
-    change(client, "AddAttribute", made, ("Activation Date", Date(time.time())))
+    change(client, "ModifyAttribute", made, ("Activation Date", Date(time.time())))
     assert client.values(made, "State") == [ACTIVE]
     with refused("PermissionDenied"):
         change(client, "ModifyAttribute", made, ("Activation Date", Date(time.time())))

@@ -192,7 +192,7 @@ def test_locate_refuses_a_digest_and_does_not_claim_that_the_key_is_absent(clien
 
 
 def test_an_unsupported_operation_that_makes_an_object_empties_the_placeholder(client):
-    items = batch_item("Create", *client.creation()), batch_item("ReKey"), batch_item("Destroy")
+    items = batch_item("Create", *client.creation()), batch_item("DeriveKey"), batch_item("Destroy")
     answers = client.batch(*items, BatchErrorContinuationOption=CONTINUE)
     assert outcomes(answers) == ["Success", "OperationNotSupported", "ItemNotFound"]
 

@@ -93,7 +93,9 @@ extension Operations {
                 let material = try await follower.fetch(id)
                 #expect(material == Array(0..<32))
                 _ = try await leader.objects.activate(id, for: leader.caller())
-                _ = try await follower.objects.encrypt([1], with: id, .cbc(iv: nil), for: follower.caller())
+                _ = try await follower.objects.encrypt(with: id, for: follower.caller()) { _ in
+                    ObjectCipherInput(.cbc(iv: nil), data: [1])
+                }
                 let second = try await leader.register("b")
                 let found = try await follower.objects.locate(ObjectQuery(), for: follower.caller())
                 #expect(found.ids.map(\.uuid) == [id, second])

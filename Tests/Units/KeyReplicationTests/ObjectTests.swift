@@ -152,6 +152,81 @@ struct ObjectTests {
         #expect(try other.refusal(ofStep: .add(stripped, grants: [], backup: "b")) == .restoredVersionInvalid)
     }
 
+    private func replacement(_ number: UInt64, of old: Key, isReleasable: Bool = false) throws -> KeyCommand.CreateKey {
+        var creation = KeyCommand.CreateKey(
+            id: KeyID(high: 0, low: number), name: try name(number), algorithm: .rawAES256,
+            wrapped: ReplicaFixture.wrap(.tenantKey(.first)), tags: old.tags)
+        creation.specification.isReleasable = isReleasable
+        creation.object = old.object
+        let link = KeyAttribute(name: "Link", type: 8, value: [1])
+        creation.replaced = ReplacedObject(old.name, generation: old.generation, link: link)
+        return creation
+    }
+
+    @Test func `a replacement takes the Names in one entry, and escapes neither tags nor custody`() throws {
+        try group.accept([.raiseFeatureLevel(FeatureLevel.objectProfiles)])
+        try group.accept([create(1, named: "a"), .setTags(name(1), [KeyTag(key: "tier", value: "1")])])
+        let old = try key(1)
+        var untagged = try replacement(2, of: old)
+        untagged.tags = []
+        let attempts = try [
+            untagged, replacement(2, of: old, isReleasable: true), replacement(2, of: old), replacement(3, of: old),
+        ]
+        let refusals = try group.apply(attempts.map { .createKey($0) })
+        #expect(refusals == [.replacementDoesNotFit, .replacementDoesNotFit, nil, .keyGenerationChanged])
+        for _ in 0..<2 {
+            #expect(try holder(of: "a") == 2 && key(1).object?.allAttributes.map(\.name) == ["Link"])
+            group.restart()
+        }
+        try group.accept([.disableKey(name(2))])
+        #expect(try group.refusal(of: .createKey(replacement(3, of: key(2)))) == .keyDisabled)
+    }
+
+    @Test func `dates change the state without a command, and one that has come is fixed`() throws {
+        try group.accept([.raiseFeatureLevel(FeatureLevel.objectProfiles)])
+        let start = group.time + 1000
+        let set = { (kind: ObjectDates.Kind, date: Int64) in KeyCommand.Body.object(.setDate(try name(1), kind, date)) }
+        try group.accept([
+            create(1, named: "a"), set(.activation, start), set(.protectStop, start + 1000),
+            set(.deactivation, start + 2000),
+        ])
+        group.restart()
+        let key = try key(1)
+        let times = [start - 1, start, start + 1000, start + 2000]
+        #expect(times.map { key.status(at: $0) } == [.preActive, .active, .active, .deactivated])
+        #expect(times.map { key.obstacle(to: .protect, version: .first, at: $0) == nil } == [false, true, true, false])
+        let stops = times.map { key.obstacleInAttributes(to: .encrypt, at: $0)?.reason }
+        #expect(stops == [nil, nil, .protectionStopped, .protectionStopped])
+        #expect(key.obstacleInAttributes(to: .decrypt, at: start)?.reason == .usageMaskForbids)
+
+        group.time = start + 1000
+        let later = start + 9000
+        let refusals = try group.apply([
+            set(.activation, later), set(.protectStop, later), set(.deactivation, -1), set(.deactivation, later),
+        ])
+        #expect(refusals == [.objectDateFixed, .objectDateFixed, .objectDateOutOfRange, nil])
+        group.time = later
+        #expect(try group.apply([set(.deactivation, later + 1), schedule(1)]) == [.objectDateFixed, nil])
+        try group.accept([change(1, .cancelDestruction)])
+        #expect(try self.key(1).status(at: 0) == .deactivated)
+    }
+
+    @Test func `what release 0.3 cannot read is refused at its feature level`() throws {
+        let older = try RestoreFixture(level: FeatureLevel.managedObjects)
+        try older.restore([])
+        try group.accept([create(1, named: "a")])
+        var dated = try replacement(2, of: key(1))
+        let replacing = dated
+        dated.replaced = nil
+        dated.object?.dates.protectStop = 1
+        let refusals = try older.apply([
+            .object(.setDate(name(1), .deactivation, 1)),
+            .object(.revoke(name(1), isCompromised: true, ObjectRevocation(code: 2))), .createKey(dated),
+            .createKey(replacing),
+        ])
+        #expect(refusals == [.upgradeNotFinished, .upgradeNotFinished, .upgradeNotFinished, .upgradeNotFinished])
+    }
+
     @Test func `a release stays on record behind later callers`() throws {
         try group.accept([create(1, as: KeySpecification(.rawAES256, isReleasable: true))])
         let id = try key(1).id

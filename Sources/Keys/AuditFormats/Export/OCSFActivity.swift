@@ -110,7 +110,7 @@ enum OCSFActivity: Int {
             .versionsChanged, .disabled, .trimmed, .deleted, .destructionAfter, .destructionAfterMilliseconds,
             .evenIfUsed, .evenIfCached, .overridesClusters, .floor, .minimumEncryptionVersion, .allowsDeletion,
             .rotationAge, .rotationPolicy, .cachePolicy, .inherited, .tags, .tagsSet, .tagsRemoved, .attributes, .alias,
-            .aliasMovedAway:
+            .date, .replaces, .aliasMovedAway:
             nil
         }
     }

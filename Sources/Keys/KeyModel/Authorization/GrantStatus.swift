@@ -48,6 +48,7 @@ extension Grant {
         let isUsable = key.versions.contains {
             key.obstacle(to: use, version: $0.number, at: now, allowingCompromised: true) == nil
         }
+        if key.obstacleInAttributes(to: action, at: now) != nil { return "key not usable" }
         return isUsable || action == .describeKey ? nil : "key not usable"
     }
 }

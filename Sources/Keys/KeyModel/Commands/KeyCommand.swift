@@ -102,6 +102,11 @@ package struct KeyCommand: Hashable, Sendable {
         /// This and what follows from feature level `managedObjects` on.
         package var object: ObjectRecord?
         package var awaitsActivation = false
+        /// From feature level `objectProfiles` on.
+        package var replaced: ReplacedObject?
+
+        /// Whether the command has anything that only KMIP clients ask for.
+        package var isAboutObject: Bool { object != nil || awaitsActivation || replaced != nil }
 
         package init(id: KeyID, name: KeyName, algorithm: Algorithm, wrapped: WrappedKeyMaterial, tags: [KeyTag] = []) {
             self.id = id

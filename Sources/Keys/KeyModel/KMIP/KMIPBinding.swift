@@ -15,6 +15,8 @@ package struct KMIPBinding: Hashable, Sendable {
     /// The most jurisdictions of one client.
     package static let maximumJurisdictions = 16
     private static let format: UInt8 = 1
+    /// The same fields for a binding that protects private keys. Programs before 0.4 would lose that option.
+    private static let protectingFormat: UInt8 = 2
 
     package let tenant: TenantName
     /// The fingerprint of a public key as `sha256:` and 64 hexadecimal digits, or a SPIFFE id.
@@ -25,6 +27,9 @@ package struct KMIPBinding: Hashable, Sendable {
     package let jurisdictions: [String]
     /// The SPIFFE id of whoever made the binding.
     package let issuer: String
+    /// Whether the caller is refused the Destroy of a public key, which would destroy its private key too. From feature
+    /// level `objectProfiles` on.
+    package var protectsPrivateKeys = false
 
     /// Throws `invalidRequest` for a binding that no placement could have.
     package init(
@@ -75,7 +80,7 @@ package struct KMIPBinding: Hashable, Sendable {
             "for \(isPinned ? "the key " : "")\(subject) in tenant \(tenant)",
             isReleasable ? "its objects are releasable, and can leave in the clear" : "its objects never leave",
             "jurisdictions of the client: \(places)",
-        ]
+        ] + (protectsPrivateKeys ? ["it cannot destroy a key pair by its public key"] : [])
     }
 
     /// The service checks the whole syntax. This much keeps the text on one line of a request for approval.
@@ -91,7 +96,8 @@ extension KMIPBinding {
     /// Nil for bytes that `body` cannot have made.
     package init?(body: [UInt8]) {
         var reader = ByteReader(body)
-        guard reader.expect([Self.format]), let isReleasable = reader.flag(),
+        let format = body.first == Self.protectingFormat ? Self.protectingFormat : Self.format
+        guard reader.expect([format]), let isReleasable = reader.flag(),
             let tenant = reader.utf8Field().flatMap({ try? TenantName($0) }), let subject = reader.utf8Field(),
             let issuer = reader.utf8Field()
         else { return nil }
@@ -104,10 +110,11 @@ extension KMIPBinding {
             tenant: tenant, subject: subject, isReleasable: isReleasable, jurisdictions: jurisdictions, issuer: issuer)
         guard let binding, binding.jurisdictions == jurisdictions else { return nil }
         self = binding
+        protectsPrivateKeys = format == Self.protectingFormat
     }
 
     package var body: [UInt8] {
-        var bytes = [Self.format, isReleasable ? 1 : 0]
+        var bytes = [protectsPrivateKeys ? Self.protectingFormat : Self.format, isReleasable ? 1 : 0]
         for text in [tenant.rawValue, subject, issuer] + jurisdictions { bytes.append(sized: text.utf8) }
         return bytes
     }

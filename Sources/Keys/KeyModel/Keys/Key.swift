@@ -71,7 +71,7 @@ package struct Key: Hashable, Sendable {
         return last.state == .preActive && last.number > primary ? last : nil
     }
 
-    /// Whether nothing but an end date could be an obstacle.
+    /// Whether the stored state allows the use. Dates do not count.
     package func permits(_ use: KeyUse, version number: KeyVersionNumber) -> Bool {
         obstacle(to: use, version: number, at: 0) == nil
     }
@@ -81,7 +81,8 @@ package struct Key: Hashable, Sendable {
         to use: KeyUse, version number: KeyVersionNumber, at now: Int64, allowingCompromised: Bool = false
     ) -> Refusal? {
         guard let position = position(of: number) else { return Refusal(.versionMissing) }
-        let state = versions[position].state
+        let state =
+            object == nil ? versions[position].state : versions[position].following(object?.dates, at: now).state
         guard state.permits(use) || allowingCompromised && use == .process && state == .compromised else {
             return Refusal(.versionInState, .detail(state.detail))
         }

@@ -22,7 +22,7 @@ package enum KeyStatus: Int, Hashable, Sendable, CaseIterable {
 }
 
 extension Key {
-    /// The state of the whole key. `now` is in milliseconds since 1970, and is read only for a version that can expire.
+    /// The state of the whole key. `now` is in milliseconds since 1970, and is read only for a key that has dates.
     ///
     /// A key is destroyed, or pending destruction, only if all its versions are, and then whether it is disabled or
     /// not. Otherwise the primary version stands for the key, or the newest remaining one if the primary is ending.
@@ -36,6 +36,7 @@ extension Key {
 
     /// The state of one version. The floor and the end date show where its own state would let it be used.
     package func status(of version: KeyVersion, at now: @autoclosure () -> Int64) -> KeyStatus {
+        let version = object?.dates.isEmpty == false ? version.following(object?.dates, at: now()) : version
         if version.state.permits(.process) {
             if let end = version.expiry?.date, end <= now() { return .expired }
             if version.originalNumber < floor { return .archived }

@@ -20,7 +20,7 @@ package struct RotationPolicy: Hashable, Sendable {
 
     /// The bound that asks for a new version now, or nil.
     package func reachedBound(of key: Key, usage: KeyUsage?, now: Int64) -> String? {
-        guard key.pendingVersion == nil, key.permits(.protect, version: key.primary),
+        guard key.pendingVersion == nil, key.settled(at: now).permits(.protect, version: key.primary),
             let since = key.rotationAgeStart
         else { return nil }
         // A date far ahead came from a wrong clock, and must not put rotation off.

@@ -31,6 +31,9 @@ extension KeyMerge {
         var points: [String] = []
         if present.isEnabled, !saved.isEnabled { points.append("key \(name) is disabled") }
         if saved.floor > present.floor { points.append("key \(name) allows no version below \(saved.floor)") }
+        if let own = present.object?.dates, saved.object?.dates.forbidsMore(than: own) == true {
+            points.append("key \(name) has dates that allow less")
+        }
         for version in saved.versions where version.state != .destroyed && version.compromisedAt == nil {
             guard let own = numbers[version.number].flatMap(present.version) else { continue }
             let opensLess = own.state.permits(.process) && !version.state.permits(.process)

@@ -10,9 +10,12 @@ package struct ManagedObject: Hashable, Sendable {
     /// The SHA-256 of a symmetric key, or of a public half in PKCS #1, if a call has asked for it. It is never stored,
     /// because it would outlive the key in backups.
     package var digest: [UInt8]?
+    /// Whether no client has fetched the material, as far as the serving holder knows. Nil unless a call has asked.
+    package var isFresh: Bool?
     private let part: ObjectRecord.Part
     private let version: KeyVersion?
 
+    /// The state is that of `key`, so a caller passes it through `settled(at:)`.
     /// Nil for a key that has no such object. A destroyed one has its objects still: see `Key.isPresentObject`.
     package init?(_ key: Key, isPublicHalf: Bool = false) {
         guard let record = key.object, let part = isPublicHalf ? record.publicHalf : record.main else { return nil }
@@ -39,6 +42,8 @@ package struct ManagedObject: Hashable, Sendable {
     package var usageMask: UsageMask { part.usageMask }
     package var attributes: [KeyAttribute] { part.attributes }
     package var secretFormat: SecretFormat? { key.object?.secretFormat }
+    package var dates: ObjectDates { key.object?.dates ?? ObjectDates() }
+    package var revocation: ObjectRevocation? { key.object?.revocation }
     /// Whether the object's bytes can be given out.
     package var isReleasable: Bool { kind == .publicKey || key.isReleasable }
 

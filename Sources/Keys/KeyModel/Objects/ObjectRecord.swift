@@ -29,6 +29,10 @@ package struct ObjectRecord: Hashable, Sendable {
     package var publicHalf: Part?
     /// Nil unless the key is a secret.
     package var secretFormat: SecretFormat?
+    /// This and what follows from feature level `objectProfiles` on.
+    package var dates = ObjectDates()
+    /// Nil unless a KMIP client has revoked the key.
+    package var revocation: ObjectRevocation?
 
     package init(_ main: Part, publicHalf: Part? = nil, secretFormat: SecretFormat? = nil) {
         self.main = main
@@ -44,6 +48,12 @@ package struct ObjectRecord: Hashable, Sendable {
     /// The attributes of both halves.
     package var allAttributes: [KeyAttribute] { main.attributes + (publicHalf?.attributes ?? []) }
 
+    /// The lowest feature level whose programs all understand the record.
+    package var featureLevel: UInt32 {
+        let isPlain = dates.isEmpty && revocation == nil && secretFormat?.kind ?? .secretData == .secretData
+        return isPlain ? FeatureLevel.managedObjects : FeatureLevel.objectProfiles
+    }
+
     /// Throws unless a key of this specification can have the record.
     func validate(for specification: KeySpecification) throws(Refusal) {
         let attributes = allAttributes
@@ -54,6 +64,8 @@ package struct ObjectRecord: Hashable, Sendable {
         guard main.attributes.areWellFormed, publicHalf?.attributes.areWellFormed ?? true else {
             throw Refusal(.malformedAttributes)
         }
+        guard dates.all.allSatisfy({ Milliseconds.isDate($0.date) }) else { throw Refusal(.objectDateOutOfRange) }
+        guard revocation?.isWellFormed ?? true else { throw Refusal(.malformedAttributes) }
         let algorithm = specification.algorithm
         let isPair = algorithm.rsaBits != nil && specification.purpose != .keyImport
         let fitsAlgorithm = publicHalf == nil ? algorithm.isRaw : isPair
@@ -78,14 +90,52 @@ package struct UsageMask: OptionSet, Hashable, Sendable {
     package static let verify = UsageMask(rawValue: 1 << 1)
     package static let encrypt = UsageMask(rawValue: 1 << 2)
     package static let decrypt = UsageMask(rawValue: 1 << 3)
+    package static let wrapKey = UsageMask(rawValue: 1 << 4)
+    package static let unwrapKey = UsageMask(rawValue: 1 << 5)
+    package static let generateMac = UsageMask(rawValue: 1 << 7)
+    package static let verifyMac = UsageMask(rawValue: 1 << 8)
+
+    /// The uses that protect new data.
+    package static let protecting: UsageMask = [.sign, .encrypt, .wrapKey, .generateMac]
+    /// The uses that open or check what was protected.
+    package static let processing: UsageMask = [.verify, .decrypt, .unwrapKey, .verifyMac]
+}
+
+/// Why a KMIP client has revoked a key.
+package struct ObjectRevocation: Hashable, Sendable {
+    /// The most bytes of `message`.
+    package static let maximumMessageBytes = 1024
+
+    /// KMIP's Revocation Reason Code. It is only kept.
+    package let code: UInt32
+    package let message: String
+    /// When the key was first believed to be compromised, in milliseconds since 1970. Nil if the client has not said.
+    package let occurredAt: Int64?
+
+    package init(code: UInt32, message: String = "", occurredAt: Int64? = nil) {
+        self.code = code
+        self.message = message
+        self.occurredAt = occurredAt
+    }
+
+    var isWellFormed: Bool { message.utf8.count <= Self.maximumMessageBytes && Milliseconds.isDate(occurredAt ?? 0) }
 }
 
 /// How a client has described its secret. The numbers are KMIP's, and are only kept.
 package struct SecretFormat: Hashable, Sendable {
+    /// The types of KMIP's objects that are only bytes. The raw values stand in rows.
+    package enum Kind: UInt32, Hashable, Sendable {
+        case secretData, opaqueObject, template
+        /// A Symmetric Key in the format Opaque whose bytes are no AES key.
+        case opaqueKey
+    }
+
+    package let kind: Kind
     package let type: UInt32
     package let keyFormat: UInt32
 
-    package init(type: UInt32, keyFormat: UInt32) {
+    package init(_ kind: Kind = .secretData, type: UInt32, keyFormat: UInt32) {
+        self.kind = kind
         self.type = type
         self.keyFormat = keyFormat
     }

@@ -14,6 +14,8 @@ extension KeyCommand.Body {
         case .lifecycle(.setFloor(let name, let floor)): "the floor of \(name) was set to \(floor)"
         case .lifecycle(.changeState(let name, _, .cancelDestruction)), .lifecycle(.cancelAndDisable(let name)):
             "a destruction in \(name) was cancelled"
+        case .object(.setDate(let name, let kind, let date)):
+            "the \(kind.rawValue) of \(name) was set to \(ApprovalGate.date(date))"
         case .lifecycle(.configure): "the audit retention was set"
         case .access(.setApprovers): "the approvers were set"
         case .access(.setLimit), .access(.removeLimit): "a limit was changed"

@@ -55,6 +55,8 @@ struct WrittenChange {
             .importVersion, .activateVersion, .enableKey, .object(.activate), .object(.setAttributes):
             .harmless
         case .disableKey: step { .disableKey($0) }
+        case .object(.revoke(_, let isCompromised, _)): versions(isCompromised ? .compromised : .deactivated, nil)
+        case .object(.setDate): .narrowing
         // Policies select keys by their tags. Even the deletion of a policy can permit, so no step repeats it.
         case .setTags, .changeTags, .putPolicy, .deletePolicy: .narrowing
         case .lifecycle(let command): redo(command)

@@ -26,6 +26,9 @@ extension Refusal.Reason {
         case .keyNeverRotates, .preActiveKeyCannotRotate, .statePreActive, .nothingToActivate: .invalidKeyState
         case .objectNameTaken: .alreadyExists
         case .labelTaken: .alreadyExists
+        case .objectDateFixed, .protectionStopped, .processingNotStarted: .invalidKeyState
+        case .objectDateOutOfRange, .replacementDoesNotFit: .invalidRequest
+        case .usageMaskForbids: .permissionDenied
         case .partnerUnknown, .partnerTakesNoKeys, .unpublishableActions, .leaseOutOfRange, .malformedPull,
             .sourceOutsidePartner:
             .invalidRequest

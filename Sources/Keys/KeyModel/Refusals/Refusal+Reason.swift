@@ -404,6 +404,12 @@ extension Refusal {
         case objectDoesNotFitKey = 2537
         case statePreActive = 2538
         case nothingToActivate = 2539
+        case objectDateFixed = 2540
+        case objectDateOutOfRange = 2541
+        case replacementDoesNotFit = 2542
+        case usageMaskForbids = 2543
+        case protectionStopped = 2544
+        case processingNotStarted = 2545
 
         // Publications and subscriptions
         case partnerUnknown = 2549

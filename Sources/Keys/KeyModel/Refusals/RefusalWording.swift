@@ -107,6 +107,13 @@ enum RefusalWording {
         .objectDoesNotFitKey: "a key of {0} cannot be this kind of KMIP object",
         .statePreActive: "pre-active",
         .nothingToActivate: "only a pre-active key can be activated",
+        .objectDateFixed: "the key's {0} cannot change any more: that date has come, or the key's state is beyond it",
+        .objectDateOutOfRange: "a date of a KMIP object lies between the years 1970 and 9999",
+        .replacementDoesNotFit:
+            "only an AES key with the tenant and the tags of {0} can replace it, and it cannot be more releasable",
+        .usageMaskForbids: "the key's Cryptographic Usage Mask does not allow {0}: use another key",
+        .protectionStopped: "the key's Protect Stop Date has come, so it protects nothing new: use another key",
+        .processingNotStarted: "the key's Process Start Date has not come: wait for that date",
         .partnerUnknown: "the placement has no partner of this name: `claviger partner list` shows its partners",
         .partnerTakesNoKeys: """
         the partner {0} has only callers: add it again from the file that `claviger partner describe` writes \

@@ -59,6 +59,8 @@ package enum FeatureLevel {
     package static let revokedNames = markedHistories
     /// Labels and other attributes of key pairs, labels of certificates, and the certificates of issuers.
     package static let pairLabels = markedHistories
+    /// Dates, reasons of revocations, opaque objects, templates and Re-key of KMIP, and bindings that protect pairs.
+    package static let objectProfiles = markedHistories
     /// The newest behaviour which this program knows.
     package static let highest = markedHistories
 

@@ -21,8 +21,9 @@ extension KeyStateMachine {
             id: command.id, name: command.name, algorithm: algorithm, createdAt: now, versions: [version], tags: tags)
         key.specification = command.specification
         key.skipEarlierCaching(of: table.tenant(key.tenant))
-        try addObject(of: command, to: &key, in: &table)
+        let predecessor = try addObject(of: command, to: &key, in: &table)
         try writeAttachments(of: command, now: now, in: &table)
+        if var predecessor { _ = try update(&predecessor, in: &table) }
         if key.object != nil { key.object?.ordinal = nextResourceGeneration(now: now, in: &table) }
         table.put(key)
         return .created(key)
@@ -49,7 +50,7 @@ extension KeyStateMachine {
         in table: inout Table
     ) throws(Refusal) -> CommandOutcome {
         if cause != .request { try FeatureLevel.validate(cause.featureLevel, inForce: table.featureLevel()) }
-        var key = try self.key(name, in: &table)
+        var key = try self.key(name, in: &table).settled(at: now)
         guard key.generation == expected else {
             throw Refusal(.keyGenerationChanged, .number(key.generation))
         }

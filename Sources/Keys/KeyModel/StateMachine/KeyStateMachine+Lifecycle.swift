@@ -19,7 +19,7 @@ extension KeyStateMachine {
             key.floor = floor
             return try update(&key, in: &table)
         case .setRotation(let name, let policy):
-            var key = try key(name, in: &table)
+            var key = try key(name, in: &table).settled(at: now)
             try policy?.check()
             try checkRotatable(key)
             if key.rotation == policy { return .updated(key) }
@@ -69,7 +69,7 @@ extension KeyStateMachine {
         case .setFloor(let name, let floor): try validateFloor(floor, of: key(name, in: &table))
         case .setRotation(let name, let policy):
             try policy?.check()
-            try checkRotatable(key(name, in: &table))
+            try checkRotatable(key(name, in: &table).settled(at: now))
         case .setTenantRotation(_, let policy): try policy.check()
         case .setCaching(let name, let policy): try checkCaching(policy, of: name, in: &table)
         case .setTenantCaching(_, let policy): try checkCaching(policy, of: nil, in: &table)
@@ -104,7 +104,7 @@ extension KeyStateMachine {
         _ name: KeyName, _ number: KeyVersionNumber?, _ change: LifecycleCommand.StateChange,
         overriding overrides: [String] = [], now: Int64, in table: inout Table
     ) throws(Refusal) -> (key: Key, versions: [KeyVersionNumber]) {
-        var key = try key(name, in: &table)
+        var key = try key(name, in: &table).settled(at: now)
         guard let named = key.version(number ?? key.primary) else {
             throw Refusal(.noSuchVersion, .key(name), .version(number ?? key.primary))
         }

@@ -195,7 +195,8 @@ package enum KeyStateMachine {
         switch command.body {
         case .disableKey(let name), .enableKey(let name), .setTags(let name, _),
             .lifecycle(.changeState(let name, _, _)), .lifecycle(.setFloor(let name, _)),
-            .lifecycle(.setRotation(let name, _)), .object(.setAttributes(let name, _, _)):
+            .lifecycle(.setRotation(let name, _)), .object(.setAttributes(let name, _, _)),
+            .object(.setDate(let name, _, _)), .object(.revoke(let name, _, _)):
             let key = try key(name, in: &table)
             guard key.generation == expected else {
                 throw Refusal(.keyGenerationChanged, .number(key.generation))

@@ -8,7 +8,7 @@ extension KeyStateMachine {
             table.put(key)
             return .created(key)
         }
-        if key == before { return .updated(key) }
+        if key == before.settled(at: now) { return .updated(key) }
         let outcome = try update(&key, in: &table)
         if key.isDeleted { removeApprovalRequests(about: before.name, in: &table) }
         return outcome
@@ -20,7 +20,9 @@ extension KeyStateMachine {
     ) throws(Refusal) -> Key {
         try FeatureLevel.validate(FeatureLevel.transitKeys, inForce: table.featureLevel())
         if case .create(let creation) = command.step { return try created(creation, command.key, now: now, in: &table) }
-        guard var key = table.key(command.key), !key.isDeleted else { throw Refusal(.transitKeyDeleted) }
+        guard var key = table.key(command.key)?.settled(at: now), !key.isDeleted else {
+            throw Refusal(.transitKeyDeleted)
+        }
         switch command.step {
         case .create: break
         case .configure(let change): try configure(&key, change, in: &table)

@@ -15,7 +15,7 @@ extension Key: StoredRow {
         if proto.hasRotation { rotation = RotationPolicy(proto.rotation) }
         if proto.hasCaching { caching = try CacheRecord(proto.caching) }
         if proto.hasTransit { transit = TransitSettings(proto.transit) }
-        if proto.hasObject { object = ObjectRecord(proto.object) }
+        if proto.hasObject { object = try ObjectRecord(proto.object) }
         publications = try proto.publications.map(Publication.init(_:))
         if proto.hasOrigin { origin = try KeyOrigin(proto.origin) }
     }

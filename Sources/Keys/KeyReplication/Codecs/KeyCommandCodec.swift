@@ -226,7 +226,8 @@ extension KeyCommand.CreateKey {
         if proto.hasSpecification { try specification.read(proto.specification) }
         if proto.hasExpiresAt { expiresAt = proto.expiresAt }
         attachments = proto.attachments.map { KeyAttachment(kind: ResourceKindNumber($0.kind), body: [UInt8]($0.body)) }
-        if proto.hasObject { object = ObjectRecord(proto.object) }
+        if proto.hasObject { object = try ObjectRecord(proto.object) }
+        if proto.hasReplaced { replaced = try ReplacedObject(proto.replaced) }
         awaitsActivation = proto.awaitsActivation
     }
 
@@ -239,6 +240,7 @@ extension KeyCommand.CreateKey {
         row.wrapped = wrapped.proto
         row.tags = tags.map(\.proto)
         if let object { row.object = object.proto }
+        if let replaced { row.replaced = replaced.proto }
         row.awaitsActivation = awaitsActivation
         row.attachments = attachments.map { attachment in
             .with {

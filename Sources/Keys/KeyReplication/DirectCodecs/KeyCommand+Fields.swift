@@ -94,7 +94,7 @@ extension FieldWriter {
     /// False for a command that is left to the generated code.
     fileprivate mutating func write(_ body: KeyCommand.Body) -> Bool {
         switch body {
-        case .createKey(let command) where command.object == nil && !command.awaitsActivation:
+        case .createKey(let command) where !command.isAboutObject:
             message(11) { $0.write(command) }
         case .rotateKey(let name, let expected, let wrapped, let cause) where cause != .requestBesideSchedule:
             message(12) {

@@ -1786,6 +1786,16 @@ package nonisolated struct ProtoKeyCommandRow: @unchecked Sendable {
       set {_uniqueStorage()._awaitsActivation = newValue}
     }
 
+    /// From feature level 6 on.
+    package var replaced: ProtoReplacedObjectRow {
+      get {_storage._replaced ?? ProtoReplacedObjectRow()}
+      set {_uniqueStorage()._replaced = newValue}
+    }
+    /// Returns true if `replaced` has been explicitly set.
+    package var hasReplaced: Bool {_storage._replaced != nil}
+    /// Clears the value of `replaced`. Subsequent reads from it will return its default value.
+    package mutating func clearReplaced() {_uniqueStorage()._replaced = nil}
+
     package var unknownFields = SwiftProtobuf.UnknownStorage()
 
     package init() {}
@@ -7139,7 +7149,7 @@ nonisolated extension ProtoKeyCommandRow.PutTenantKey: SwiftProtobuf.Message, Sw
 
 nonisolated extension ProtoKeyCommandRow.CreateKey: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = ProtoKeyCommandRow.protoMessageName + ".CreateKey"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}algorithm\0\u{1}wrapped\0\u{1}tags\0\u{1}specification\0\u{3}expires_at\0\u{1}attachments\0\u{1}object\0\u{3}awaits_activation\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}algorithm\0\u{1}wrapped\0\u{1}tags\0\u{1}specification\0\u{3}expires_at\0\u{1}attachments\0\u{1}object\0\u{3}awaits_activation\0\u{1}replaced\0")
 
   fileprivate class _StorageClass {
     var _name: ProtoKeyNameRow? = nil
@@ -7151,6 +7161,7 @@ nonisolated extension ProtoKeyCommandRow.CreateKey: SwiftProtobuf.Message, Swift
     var _attachments: [ProtoKeyCommandRow.Attachment] = []
     var _object: ProtoObjectRow? = nil
     var _awaitsActivation: Bool = false
+    var _replaced: ProtoReplacedObjectRow? = nil
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -7170,6 +7181,7 @@ nonisolated extension ProtoKeyCommandRow.CreateKey: SwiftProtobuf.Message, Swift
       _attachments = source._attachments
       _object = source._object
       _awaitsActivation = source._awaitsActivation
+      _replaced = source._replaced
     }
   }
 
@@ -7197,6 +7209,7 @@ nonisolated extension ProtoKeyCommandRow.CreateKey: SwiftProtobuf.Message, Swift
         case 7: try { try decoder.decodeRepeatedMessageField(value: &_storage._attachments) }()
         case 8: try { try decoder.decodeSingularMessageField(value: &_storage._object) }()
         case 9: try { try decoder.decodeSingularBoolField(value: &_storage._awaitsActivation) }()
+        case 10: try { try decoder.decodeSingularMessageField(value: &_storage._replaced) }()
         default: break
         }
       }
@@ -7236,6 +7249,9 @@ nonisolated extension ProtoKeyCommandRow.CreateKey: SwiftProtobuf.Message, Swift
       if _storage._awaitsActivation != false {
         try visitor.visitSingularBoolField(value: _storage._awaitsActivation, fieldNumber: 9)
       }
+      try { if let v = _storage._replaced {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 10)
+      } }()
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -7254,6 +7270,7 @@ nonisolated extension ProtoKeyCommandRow.CreateKey: SwiftProtobuf.Message, Swift
         if _storage._attachments != rhs_storage._attachments {return false}
         if _storage._object != rhs_storage._object {return false}
         if _storage._awaitsActivation != rhs_storage._awaitsActivation {return false}
+        if _storage._replaced != rhs_storage._replaced {return false}
         return true
       }
       if !storagesAreEqual {return false}

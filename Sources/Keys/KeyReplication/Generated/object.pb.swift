@@ -43,39 +43,88 @@ package nonisolated struct ProtoAttributeRow: Sendable {
   package init() {}
 }
 
-package nonisolated struct ProtoObjectRow: Sendable {
+package nonisolated struct ProtoObjectRow: @unchecked Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  package var ordinal: UInt64 = 0
+  package var ordinal: UInt64 {
+    get {_storage._ordinal}
+    set {_uniqueStorage()._ordinal = newValue}
+  }
 
   package var main: ProtoObjectRow.Part {
-    get {_main ?? ProtoObjectRow.Part()}
-    set {_main = newValue}
+    get {_storage._main ?? ProtoObjectRow.Part()}
+    set {_uniqueStorage()._main = newValue}
   }
   /// Returns true if `main` has been explicitly set.
-  package var hasMain: Bool {self._main != nil}
+  package var hasMain: Bool {_storage._main != nil}
   /// Clears the value of `main`. Subsequent reads from it will return its default value.
-  package mutating func clearMain() {self._main = nil}
+  package mutating func clearMain() {_uniqueStorage()._main = nil}
 
   package var publicHalf: ProtoObjectRow.Part {
-    get {_publicHalf ?? ProtoObjectRow.Part()}
-    set {_publicHalf = newValue}
+    get {_storage._publicHalf ?? ProtoObjectRow.Part()}
+    set {_uniqueStorage()._publicHalf = newValue}
   }
   /// Returns true if `publicHalf` has been explicitly set.
-  package var hasPublicHalf: Bool {self._publicHalf != nil}
+  package var hasPublicHalf: Bool {_storage._publicHalf != nil}
   /// Clears the value of `publicHalf`. Subsequent reads from it will return its default value.
-  package mutating func clearPublicHalf() {self._publicHalf = nil}
+  package mutating func clearPublicHalf() {_uniqueStorage()._publicHalf = nil}
 
   package var secretFormat: ProtoObjectRow.SecretFormat {
-    get {_secretFormat ?? ProtoObjectRow.SecretFormat()}
-    set {_secretFormat = newValue}
+    get {_storage._secretFormat ?? ProtoObjectRow.SecretFormat()}
+    set {_uniqueStorage()._secretFormat = newValue}
   }
   /// Returns true if `secretFormat` has been explicitly set.
-  package var hasSecretFormat: Bool {self._secretFormat != nil}
+  package var hasSecretFormat: Bool {_storage._secretFormat != nil}
   /// Clears the value of `secretFormat`. Subsequent reads from it will return its default value.
-  package mutating func clearSecretFormat() {self._secretFormat = nil}
+  package mutating func clearSecretFormat() {_uniqueStorage()._secretFormat = nil}
+
+  /// From feature level 6 on.
+  package var activationDate: Int64 {
+    get {_storage._activationDate ?? 0}
+    set {_uniqueStorage()._activationDate = newValue}
+  }
+  /// Returns true if `activationDate` has been explicitly set.
+  package var hasActivationDate: Bool {_storage._activationDate != nil}
+  /// Clears the value of `activationDate`. Subsequent reads from it will return its default value.
+  package mutating func clearActivationDate() {_uniqueStorage()._activationDate = nil}
+
+  package var processStartDate: Int64 {
+    get {_storage._processStartDate ?? 0}
+    set {_uniqueStorage()._processStartDate = newValue}
+  }
+  /// Returns true if `processStartDate` has been explicitly set.
+  package var hasProcessStartDate: Bool {_storage._processStartDate != nil}
+  /// Clears the value of `processStartDate`. Subsequent reads from it will return its default value.
+  package mutating func clearProcessStartDate() {_uniqueStorage()._processStartDate = nil}
+
+  package var protectStopDate: Int64 {
+    get {_storage._protectStopDate ?? 0}
+    set {_uniqueStorage()._protectStopDate = newValue}
+  }
+  /// Returns true if `protectStopDate` has been explicitly set.
+  package var hasProtectStopDate: Bool {_storage._protectStopDate != nil}
+  /// Clears the value of `protectStopDate`. Subsequent reads from it will return its default value.
+  package mutating func clearProtectStopDate() {_uniqueStorage()._protectStopDate = nil}
+
+  package var deactivationDate: Int64 {
+    get {_storage._deactivationDate ?? 0}
+    set {_uniqueStorage()._deactivationDate = newValue}
+  }
+  /// Returns true if `deactivationDate` has been explicitly set.
+  package var hasDeactivationDate: Bool {_storage._deactivationDate != nil}
+  /// Clears the value of `deactivationDate`. Subsequent reads from it will return its default value.
+  package mutating func clearDeactivationDate() {_uniqueStorage()._deactivationDate = nil}
+
+  package var revocation: ProtoObjectRow.Revocation {
+    get {_storage._revocation ?? ProtoObjectRow.Revocation()}
+    set {_uniqueStorage()._revocation = newValue}
+  }
+  /// Returns true if `revocation` has been explicitly set.
+  package var hasRevocation: Bool {_storage._revocation != nil}
+  /// Clears the value of `revocation`. Subsequent reads from it will return its default value.
+  package mutating func clearRevocation() {_uniqueStorage()._revocation = nil}
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -104,16 +153,67 @@ package nonisolated struct ProtoObjectRow: Sendable {
 
     package var keyFormat: UInt32 = 0
 
+    /// 0 Secret Data. From feature level 6 on: 1 Opaque Object, 2 Template, 3 opaque Symmetric Key.
+    package var kind: UInt32 = 0
+
     package var unknownFields = SwiftProtobuf.UnknownStorage()
 
     package init() {}
   }
 
+  package nonisolated struct Revocation: Sendable {
+    // SwiftProtobuf.Message conformance is added in an extension below. See the
+    // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+    // methods supported on all messages.
+
+    package var code: UInt32 = 0
+
+    package var message: String = String()
+
+    package var occurredAt: Int64 {
+      get {_occurredAt ?? 0}
+      set {_occurredAt = newValue}
+    }
+    /// Returns true if `occurredAt` has been explicitly set.
+    package var hasOccurredAt: Bool {self._occurredAt != nil}
+    /// Clears the value of `occurredAt`. Subsequent reads from it will return its default value.
+    package mutating func clearOccurredAt() {self._occurredAt = nil}
+
+    package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+    package init() {}
+
+    fileprivate var _occurredAt: Int64? = nil
+  }
+
   package init() {}
 
-  fileprivate var _main: ProtoObjectRow.Part? = nil
-  fileprivate var _publicHalf: ProtoObjectRow.Part? = nil
-  fileprivate var _secretFormat: ProtoObjectRow.SecretFormat? = nil
+  fileprivate var _storage = _StorageClass.defaultInstance
+}
+
+package nonisolated struct ProtoReplacedObjectRow: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var key: String = String()
+
+  package var generation: UInt64 = 0
+
+  package var link: ProtoAttributeRow {
+    get {_link ?? ProtoAttributeRow()}
+    set {_link = newValue}
+  }
+  /// Returns true if `link` has been explicitly set.
+  package var hasLink: Bool {self._link != nil}
+  /// Clears the value of `link`. Subsequent reads from it will return its default value.
+  package mutating func clearLink() {self._link = nil}
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _link: ProtoAttributeRow? = nil
 }
 
 /// Each kind sets the fields that it needs.
@@ -122,7 +222,7 @@ package nonisolated struct ProtoObjectCommandRow: Sendable {
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  /// 1 activate, 2 set attributes
+  /// 1 activate, 2 set attributes. From feature level 6 on: 3 set a date, 4 revoke.
   package var kind: UInt32 = 0
 
   package var key: String = String()
@@ -131,9 +231,26 @@ package nonisolated struct ProtoObjectCommandRow: Sendable {
 
   package var attributes: [ProtoAttributeRow] = []
 
+  package var dateName: String = String()
+
+  package var date: Int64 = 0
+
+  package var compromised: Bool = false
+
+  package var revocation: ProtoObjectRow.Revocation {
+    get {_revocation ?? ProtoObjectRow.Revocation()}
+    set {_revocation = newValue}
+  }
+  /// Returns true if `revocation` has been explicitly set.
+  package var hasRevocation: Bool {self._revocation != nil}
+  /// Clears the value of `revocation`. Subsequent reads from it will return its default value.
+  package mutating func clearRevocation() {self._revocation = nil}
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
+
+  fileprivate var _revocation: ProtoObjectRow.Revocation? = nil
 }
 
 // MARK: - Code below here is support for the SwiftProtobuf runtime.
@@ -187,48 +304,125 @@ nonisolated extension ProtoAttributeRow: SwiftProtobuf.Message, SwiftProtobuf._M
 
 nonisolated extension ProtoObjectRow: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".ObjectRow"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}ordinal\0\u{1}main\0\u{3}public_half\0\u{3}secret_format\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}ordinal\0\u{1}main\0\u{3}public_half\0\u{3}secret_format\0\u{3}activation_date\0\u{3}process_start_date\0\u{3}protect_stop_date\0\u{3}deactivation_date\0\u{1}revocation\0")
+
+  fileprivate class _StorageClass {
+    var _ordinal: UInt64 = 0
+    var _main: ProtoObjectRow.Part? = nil
+    var _publicHalf: ProtoObjectRow.Part? = nil
+    var _secretFormat: ProtoObjectRow.SecretFormat? = nil
+    var _activationDate: Int64? = nil
+    var _processStartDate: Int64? = nil
+    var _protectStopDate: Int64? = nil
+    var _deactivationDate: Int64? = nil
+    var _revocation: ProtoObjectRow.Revocation? = nil
+
+      // This property is used as the initial default value for new instances of the type.
+      // The type itself is protecting the reference to its storage via CoW semantics.
+      // This will force a copy to be made of this reference when the first mutation occurs;
+      // hence, it is safe to mark this as `nonisolated(unsafe)`.
+      static nonisolated(unsafe) let defaultInstance = _StorageClass()
+
+    private init() {}
+
+    init(copying source: _StorageClass) {
+      _ordinal = source._ordinal
+      _main = source._main
+      _publicHalf = source._publicHalf
+      _secretFormat = source._secretFormat
+      _activationDate = source._activationDate
+      _processStartDate = source._processStartDate
+      _protectStopDate = source._protectStopDate
+      _deactivationDate = source._deactivationDate
+      _revocation = source._revocation
+    }
+  }
+
+  fileprivate mutating func _uniqueStorage() -> _StorageClass {
+    if !isKnownUniquelyReferenced(&_storage) {
+      _storage = _StorageClass(copying: _storage)
+    }
+    return _storage
+  }
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    while let fieldNumber = try decoder.nextFieldNumber() {
-      // The use of inline closures is to circumvent an issue where the compiler
-      // allocates stack space for every case branch when no optimizations are
-      // enabled. https://github.com/apple/swift-protobuf/issues/1034
-      switch fieldNumber {
-      case 1: try { try decoder.decodeSingularUInt64Field(value: &self.ordinal) }()
-      case 2: try { try decoder.decodeSingularMessageField(value: &self._main) }()
-      case 3: try { try decoder.decodeSingularMessageField(value: &self._publicHalf) }()
-      case 4: try { try decoder.decodeSingularMessageField(value: &self._secretFormat) }()
-      default: break
+    _ = _uniqueStorage()
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      while let fieldNumber = try decoder.nextFieldNumber() {
+        // The use of inline closures is to circumvent an issue where the compiler
+        // allocates stack space for every case branch when no optimizations are
+        // enabled. https://github.com/apple/swift-protobuf/issues/1034
+        switch fieldNumber {
+        case 1: try { try decoder.decodeSingularUInt64Field(value: &_storage._ordinal) }()
+        case 2: try { try decoder.decodeSingularMessageField(value: &_storage._main) }()
+        case 3: try { try decoder.decodeSingularMessageField(value: &_storage._publicHalf) }()
+        case 4: try { try decoder.decodeSingularMessageField(value: &_storage._secretFormat) }()
+        case 5: try { try decoder.decodeSingularInt64Field(value: &_storage._activationDate) }()
+        case 6: try { try decoder.decodeSingularInt64Field(value: &_storage._processStartDate) }()
+        case 7: try { try decoder.decodeSingularInt64Field(value: &_storage._protectStopDate) }()
+        case 8: try { try decoder.decodeSingularInt64Field(value: &_storage._deactivationDate) }()
+        case 9: try { try decoder.decodeSingularMessageField(value: &_storage._revocation) }()
+        default: break
+        }
       }
     }
   }
 
   package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    // The use of inline closures is to circumvent an issue where the compiler
-    // allocates stack space for every if/case branch local when no optimizations
-    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
-    // https://github.com/apple/swift-protobuf/issues/1182
-    if self.ordinal != 0 {
-      try visitor.visitSingularUInt64Field(value: self.ordinal, fieldNumber: 1)
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every if/case branch local when no optimizations
+      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+      // https://github.com/apple/swift-protobuf/issues/1182
+      if _storage._ordinal != 0 {
+        try visitor.visitSingularUInt64Field(value: _storage._ordinal, fieldNumber: 1)
+      }
+      try { if let v = _storage._main {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
+      } }()
+      try { if let v = _storage._publicHalf {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
+      } }()
+      try { if let v = _storage._secretFormat {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 4)
+      } }()
+      try { if let v = _storage._activationDate {
+        try visitor.visitSingularInt64Field(value: v, fieldNumber: 5)
+      } }()
+      try { if let v = _storage._processStartDate {
+        try visitor.visitSingularInt64Field(value: v, fieldNumber: 6)
+      } }()
+      try { if let v = _storage._protectStopDate {
+        try visitor.visitSingularInt64Field(value: v, fieldNumber: 7)
+      } }()
+      try { if let v = _storage._deactivationDate {
+        try visitor.visitSingularInt64Field(value: v, fieldNumber: 8)
+      } }()
+      try { if let v = _storage._revocation {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 9)
+      } }()
     }
-    try { if let v = self._main {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
-    } }()
-    try { if let v = self._publicHalf {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
-    } }()
-    try { if let v = self._secretFormat {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 4)
-    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
   package static func ==(lhs: ProtoObjectRow, rhs: ProtoObjectRow) -> Bool {
-    if lhs.ordinal != rhs.ordinal {return false}
-    if lhs._main != rhs._main {return false}
-    if lhs._publicHalf != rhs._publicHalf {return false}
-    if lhs._secretFormat != rhs._secretFormat {return false}
+    if lhs._storage !== rhs._storage {
+      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
+        let _storage = _args.0
+        let rhs_storage = _args.1
+        if _storage._ordinal != rhs_storage._ordinal {return false}
+        if _storage._main != rhs_storage._main {return false}
+        if _storage._publicHalf != rhs_storage._publicHalf {return false}
+        if _storage._secretFormat != rhs_storage._secretFormat {return false}
+        if _storage._activationDate != rhs_storage._activationDate {return false}
+        if _storage._processStartDate != rhs_storage._processStartDate {return false}
+        if _storage._protectStopDate != rhs_storage._protectStopDate {return false}
+        if _storage._deactivationDate != rhs_storage._deactivationDate {return false}
+        if _storage._revocation != rhs_storage._revocation {return false}
+        return true
+      }
+      if !storagesAreEqual {return false}
+    }
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -276,7 +470,7 @@ nonisolated extension ProtoObjectRow.Part: SwiftProtobuf.Message, SwiftProtobuf.
 
 nonisolated extension ProtoObjectRow.SecretFormat: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = ProtoObjectRow.protoMessageName + ".SecretFormat"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}type\0\u{3}key_format\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}type\0\u{3}key_format\0\u{1}kind\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -286,6 +480,7 @@ nonisolated extension ProtoObjectRow.SecretFormat: SwiftProtobuf.Message, SwiftP
       switch fieldNumber {
       case 1: try { try decoder.decodeSingularUInt32Field(value: &self.type) }()
       case 2: try { try decoder.decodeSingularUInt32Field(value: &self.keyFormat) }()
+      case 3: try { try decoder.decodeSingularUInt32Field(value: &self.kind) }()
       default: break
       }
     }
@@ -298,12 +493,104 @@ nonisolated extension ProtoObjectRow.SecretFormat: SwiftProtobuf.Message, SwiftP
     if self.keyFormat != 0 {
       try visitor.visitSingularUInt32Field(value: self.keyFormat, fieldNumber: 2)
     }
+    if self.kind != 0 {
+      try visitor.visitSingularUInt32Field(value: self.kind, fieldNumber: 3)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   package static func ==(lhs: ProtoObjectRow.SecretFormat, rhs: ProtoObjectRow.SecretFormat) -> Bool {
     if lhs.type != rhs.type {return false}
     if lhs.keyFormat != rhs.keyFormat {return false}
+    if lhs.kind != rhs.kind {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension ProtoObjectRow.Revocation: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = ProtoObjectRow.protoMessageName + ".Revocation"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}code\0\u{1}message\0\u{3}occurred_at\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularUInt32Field(value: &self.code) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.message) }()
+      case 3: try { try decoder.decodeSingularInt64Field(value: &self._occurredAt) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if self.code != 0 {
+      try visitor.visitSingularUInt32Field(value: self.code, fieldNumber: 1)
+    }
+    if !self.message.isEmpty {
+      try visitor.visitSingularStringField(value: self.message, fieldNumber: 2)
+    }
+    try { if let v = self._occurredAt {
+      try visitor.visitSingularInt64Field(value: v, fieldNumber: 3)
+    } }()
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: ProtoObjectRow.Revocation, rhs: ProtoObjectRow.Revocation) -> Bool {
+    if lhs.code != rhs.code {return false}
+    if lhs.message != rhs.message {return false}
+    if lhs._occurredAt != rhs._occurredAt {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension ProtoReplacedObjectRow: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".ReplacedObjectRow"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}key\0\u{1}generation\0\u{1}link\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.key) }()
+      case 2: try { try decoder.decodeSingularUInt64Field(value: &self.generation) }()
+      case 3: try { try decoder.decodeSingularMessageField(value: &self._link) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if !self.key.isEmpty {
+      try visitor.visitSingularStringField(value: self.key, fieldNumber: 1)
+    }
+    if self.generation != 0 {
+      try visitor.visitSingularUInt64Field(value: self.generation, fieldNumber: 2)
+    }
+    try { if let v = self._link {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
+    } }()
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: ProtoReplacedObjectRow, rhs: ProtoReplacedObjectRow) -> Bool {
+    if lhs.key != rhs.key {return false}
+    if lhs.generation != rhs.generation {return false}
+    if lhs._link != rhs._link {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -311,7 +598,7 @@ nonisolated extension ProtoObjectRow.SecretFormat: SwiftProtobuf.Message, SwiftP
 
 nonisolated extension ProtoObjectCommandRow: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".ObjectCommandRow"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}kind\0\u{1}key\0\u{3}public_half\0\u{1}attributes\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}kind\0\u{1}key\0\u{3}public_half\0\u{1}attributes\0\u{3}date_name\0\u{1}date\0\u{1}compromised\0\u{1}revocation\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -323,12 +610,20 @@ nonisolated extension ProtoObjectCommandRow: SwiftProtobuf.Message, SwiftProtobu
       case 2: try { try decoder.decodeSingularStringField(value: &self.key) }()
       case 3: try { try decoder.decodeSingularBoolField(value: &self.publicHalf) }()
       case 4: try { try decoder.decodeRepeatedMessageField(value: &self.attributes) }()
+      case 5: try { try decoder.decodeSingularStringField(value: &self.dateName) }()
+      case 6: try { try decoder.decodeSingularInt64Field(value: &self.date) }()
+      case 7: try { try decoder.decodeSingularBoolField(value: &self.compromised) }()
+      case 8: try { try decoder.decodeSingularMessageField(value: &self._revocation) }()
       default: break
       }
     }
   }
 
   package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
     if self.kind != 0 {
       try visitor.visitSingularUInt32Field(value: self.kind, fieldNumber: 1)
     }
@@ -341,6 +636,18 @@ nonisolated extension ProtoObjectCommandRow: SwiftProtobuf.Message, SwiftProtobu
     if !self.attributes.isEmpty {
       try visitor.visitRepeatedMessageField(value: self.attributes, fieldNumber: 4)
     }
+    if !self.dateName.isEmpty {
+      try visitor.visitSingularStringField(value: self.dateName, fieldNumber: 5)
+    }
+    if self.date != 0 {
+      try visitor.visitSingularInt64Field(value: self.date, fieldNumber: 6)
+    }
+    if self.compromised != false {
+      try visitor.visitSingularBoolField(value: self.compromised, fieldNumber: 7)
+    }
+    try { if let v = self._revocation {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 8)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -349,6 +656,10 @@ nonisolated extension ProtoObjectCommandRow: SwiftProtobuf.Message, SwiftProtobu
     if lhs.key != rhs.key {return false}
     if lhs.publicHalf != rhs.publicHalf {return false}
     if lhs.attributes != rhs.attributes {return false}
+    if lhs.dateName != rhs.dateName {return false}
+    if lhs.date != rhs.date {return false}
+    if lhs.compromised != rhs.compromised {return false}
+    if lhs._revocation != rhs._revocation {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -60,6 +60,9 @@ struct KMIPCommand: ParsableCommand {
                 valueName: "code"))
         var jurisdictions: [String] = []
 
+        @Flag(help: "Refuses the client's Destroy of a public key, which would destroy its private key too.")
+        var protectPrivateKeys = false
+
         @Flag(help: "Replaces a different binding of this name, and ends its connections.")
         var replace = false
 
@@ -84,16 +87,24 @@ struct KMIPCommand: ParsableCommand {
             request.releasable = releasable
             request.jurisdictions = jurisdictions
             request.replace = replace
+            request.protectPrivateKeys = protectPrivateKeys
             if let principal {
                 await binding.federation.warnOfOutsiders(
                     among: [principal], in: binding.placement,
                     consequence: "its authority does not count at a KMIP port, so pin the client's key with --cert")
             }
             let row = BindingRow(try await send(request))
+            guard row.protectsPrivateKeys || !protectPrivateKeys else {
+                throw ClientError(
+                    .unsupported,
+                    "\(row.name) is bound, but a node before 0.4 has ignored --protect-private-keys: finish the "
+                        + "upgrade, and repeat the command with --replace")
+            }
             let lines = [
                 "\(binding.placement): \(row.name) is bound to tenant \(row.tenant)", row.key.map { "key: \($0)" },
                 "Policies name this client \(row.principal).",
                 row.releasable ? "With releaseKey it gets key material in the clear." : "It gets no key material.",
+                row.protectsPrivateKeys ? "It cannot destroy a key pair by its public key." : nil,
             ]
             try binding.federation.output.item(row, text: lines.compactMap { $0 }.joined(separator: "\n"))
             if let problem = key?.summary?.problem() {

@@ -11,6 +11,7 @@ package struct BindingRow: Encodable {
     let issuer: String
     @Nullable var created: String?
     @Nullable var problem: String?
+    package let protectsPrivateKeys: Bool
 
     package init(_ binding: Claviger_V1_KmipBinding) {
         name = binding.name
@@ -22,6 +23,7 @@ package struct BindingRow: Encodable {
         key = binding.keyFingerprint.unlessEmpty
         created = Timestamp.text(binding.created)
         problem = binding.problem.unlessEmpty
+        protectsPrivateKeys = binding.protectsPrivateKeys
     }
 
     package static let columns: [Column<BindingRow>] = [
@@ -29,5 +31,6 @@ package struct BindingRow: Encodable {
         Column("releasable") { $0.releasable ? "yes" : "no" },
         Column("jurisdictions") { $0.jurisdictions.joined(separator: ",").unlessEmpty ?? "-" },
         Column("key") { $0.key ?? "-" }, Column("state") { $0.problem.map { "refused: \($0)" } ?? "bound" },
+        Column("protects private keys") { $0.protectsPrivateKeys ? "yes" : "no" },
     ]
 }

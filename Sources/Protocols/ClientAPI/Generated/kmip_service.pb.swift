@@ -51,6 +51,8 @@ package nonisolated struct Claviger_V1_KmipBinding: Sendable {
   /// Why the caller is refused although it is bound; empty otherwise.
   package var problem: String = String()
 
+  package var protectsPrivateKeys: Bool = false
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -83,6 +85,10 @@ package nonisolated struct Claviger_V1_BindKmipCallerRequest: Sendable {
   package var replace: Bool = false
 
   package var idempotencyKey: Data = Data()
+
+  /// Whether the caller is refused the Destroy of a public key, which would destroy its private key too. It needs feature
+  /// level 6. A node before 0.4 ignores it, so check the binding in the response.
+  package var protectPrivateKeys: Bool = false
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -176,7 +182,7 @@ fileprivate nonisolated let _protobuf_package = "claviger.v1"
 
 nonisolated extension Claviger_V1_KmipBinding: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".KmipBinding"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}tenant\0\u{3}key_fingerprint\0\u{1}principal\0\u{1}releasable\0\u{1}jurisdictions\0\u{1}issuer\0\u{1}created\0\u{1}problem\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}tenant\0\u{3}key_fingerprint\0\u{1}principal\0\u{1}releasable\0\u{1}jurisdictions\0\u{1}issuer\0\u{1}created\0\u{1}problem\0\u{3}protects_private_keys\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -193,6 +199,7 @@ nonisolated extension Claviger_V1_KmipBinding: SwiftProtobuf.Message, SwiftProto
       case 7: try { try decoder.decodeSingularStringField(value: &self.issuer) }()
       case 8: try { try decoder.decodeSingularInt64Field(value: &self.created) }()
       case 9: try { try decoder.decodeSingularStringField(value: &self.problem) }()
+      case 10: try { try decoder.decodeSingularBoolField(value: &self.protectsPrivateKeys) }()
       default: break
       }
     }
@@ -226,6 +233,9 @@ nonisolated extension Claviger_V1_KmipBinding: SwiftProtobuf.Message, SwiftProto
     if !self.problem.isEmpty {
       try visitor.visitSingularStringField(value: self.problem, fieldNumber: 9)
     }
+    if self.protectsPrivateKeys != false {
+      try visitor.visitSingularBoolField(value: self.protectsPrivateKeys, fieldNumber: 10)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -239,6 +249,7 @@ nonisolated extension Claviger_V1_KmipBinding: SwiftProtobuf.Message, SwiftProto
     if lhs.issuer != rhs.issuer {return false}
     if lhs.created != rhs.created {return false}
     if lhs.problem != rhs.problem {return false}
+    if lhs.protectsPrivateKeys != rhs.protectsPrivateKeys {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -246,7 +257,7 @@ nonisolated extension Claviger_V1_KmipBinding: SwiftProtobuf.Message, SwiftProto
 
 nonisolated extension Claviger_V1_BindKmipCallerRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".BindKmipCallerRequest"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}placement\0\u{1}name\0\u{1}tenant\0\u{3}key_fingerprint\0\u{1}principal\0\u{1}releasable\0\u{1}jurisdictions\0\u{1}replace\0\u{3}idempotency_key\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}placement\0\u{1}name\0\u{1}tenant\0\u{3}key_fingerprint\0\u{1}principal\0\u{1}releasable\0\u{1}jurisdictions\0\u{1}replace\0\u{3}idempotency_key\0\u{3}protect_private_keys\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -263,6 +274,7 @@ nonisolated extension Claviger_V1_BindKmipCallerRequest: SwiftProtobuf.Message, 
       case 7: try { try decoder.decodeRepeatedStringField(value: &self.jurisdictions) }()
       case 8: try { try decoder.decodeSingularBoolField(value: &self.replace) }()
       case 9: try { try decoder.decodeSingularBytesField(value: &self.idempotencyKey) }()
+      case 10: try { try decoder.decodeSingularBoolField(value: &self.protectPrivateKeys) }()
       default: break
       }
     }
@@ -296,6 +308,9 @@ nonisolated extension Claviger_V1_BindKmipCallerRequest: SwiftProtobuf.Message, 
     if !self.idempotencyKey.isEmpty {
       try visitor.visitSingularBytesField(value: self.idempotencyKey, fieldNumber: 9)
     }
+    if self.protectPrivateKeys != false {
+      try visitor.visitSingularBoolField(value: self.protectPrivateKeys, fieldNumber: 10)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -309,6 +324,7 @@ nonisolated extension Claviger_V1_BindKmipCallerRequest: SwiftProtobuf.Message, 
     if lhs.jurisdictions != rhs.jurisdictions {return false}
     if lhs.replace != rhs.replace {return false}
     if lhs.idempotencyKey != rhs.idempotencyKey {return false}
+    if lhs.protectPrivateKeys != rhs.protectPrivateKeys {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

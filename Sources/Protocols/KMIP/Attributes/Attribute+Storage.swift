@@ -38,8 +38,15 @@ extension Attribute {
                         .applicationNamespaceNotSupported, "the server generates no Application Data: send them")
                 }
             }
-        case TTLVTag.objectGroup?, TTLVTag.contactInformation?, TTLVTag.operationPolicyName?:
+        case TTLVTag.objectGroup?, TTLVTag.contactInformation?, TTLVTag.operationPolicyName?, TTLVTag.description?,
+            TTLVTag.comment?:
             _ = try read { try $0.text() }
+        case TTLVTag.alternativeName?: try requireText(.alternativeNameValue, ofType: .alternativeNameType)
+        case TTLVTag.keyValueLocation?: try requireText(.keyValueLocationValue, ofType: .keyValueLocationType)
+        case TTLVTag.link?: try requireText(.linkedObjectIdentifier, ofType: .linkType)
+        case TTLVTag.cryptographicParameters?: try read { try CryptographicParameters.requireWellFormed($0) }
+        case TTLVTag.originalCreationDate?: _ = try read { try $0.dateTime() }
+        case TTLVTag.randomNumberGenerator?: _ = try read { try $0.required(.rngAlgorithm).enumeration() }
         case nil where !exists(in: version):
             throw KMIPFailure(.invalidField, "the value of \(name) has a tag or a type that KMIP \(version) lacks")
         default: break
@@ -50,6 +57,15 @@ extension Attribute {
         let bytes = encoded.dropFirst(TTLVItem.headerSize).prefix(Int(length))
         return KeyAttribute(name: name.text, type: UInt32(value.type.rawValue), value: Array(bytes))
     }
+
+    /// Refuses all but a Structure of a text and an Enumeration.
+    private func requireText(_ text: TTLVTag, ofType type: TTLVTag) throws {
+        try read { item in
+            try item.allowOnly([text, type])
+            _ = try item.required(text).text()
+            _ = try item.required(type).enumeration()
+        }
+    }
 }
 
 extension KeyAttribute {
@@ -58,6 +74,15 @@ extension KeyAttribute {
 }
 
 extension [KeyAttribute] {
+    /// Appends a new instance. The Link between the halves of a pair is not stored, but has the index 0.
+    @discardableResult
+    mutating func add(_ attribute: KeyAttribute, toHalfOfPair isHalf: Bool) -> KeyAttribute {
+        add(attribute)
+        let last = count - 1
+        if isHalf, self[last].index == 0, attribute.isNamed(AttributeName(.link)) { self[last].index = 1 }
+        return self[last]
+    }
+
     /// Refuses a Name that the object has already. The service does the same for the names of other objects.
     func requireNameIsNew(_ attribute: KeyAttribute) throws {
         let isName = attribute.name == KeyAttribute.objectName

@@ -1,3 +1,4 @@
+import KeyModel
 package import TTLV
 
 /// One instance of an attribute. This type converts between the forms of KMIP 1.x and 2.0, so that no operation has to.
@@ -69,12 +70,29 @@ package struct Attribute: Sendable {
         }
     }
 
-    /// Refuses an Activation Date that has not come. `now` is in seconds since 1970.
-    func requireDateHasCome(at now: Int64) throws {
-        // The client's clock may be ahead of the node's.
-        let tolerance: Int64 = 300
-        guard try read({ try $0.dateTime() }) <= now + tolerance else {
-            throw KMIPFailure.unsupported("an Activation Date in the future", instead: "call Activate at that time")
+    /// The value of a date, in milliseconds since 1970.
+    func milliseconds() throws -> Int64 {
+        let seconds = try read { try $0.dateTime() }
+        guard (0..<Milliseconds.latest / 1000).contains(seconds) else {
+            throw KMIPFailure(.invalidField, "\(name) must lie between the years 1970 and 9999")
         }
+        return seconds * 1000
+    }
+
+    /// Whether this is an Activation Date that activates a key at once. `now` is in seconds since 1970.
+    func activates(at now: Int64) throws -> Bool {
+        // Clients send their own time for "now", and their clocks may be ahead of the node's.
+        let tolerance: Int64 = 300
+        return try name.tag == .activationDate && read({ try $0.dateTime() }) <= now + tolerance
+    }
+
+    /// A Link to another object.
+    static func link(_ type: KMIPLinkType, to id: KeyID) -> Self {
+        Self(AttributeName(.link), .structure([.enumeration(type), .text(.linkedObjectIdentifier, id.uuid)]))
+    }
+
+    /// Whether this is a Link of the type.
+    func isLink(_ type: KMIPLinkType) -> Bool {
+        name.tag == .link && (try? content.optional(.linkType)) == .enumeration(type)
     }
 }

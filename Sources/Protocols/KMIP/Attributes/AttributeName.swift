@@ -1,3 +1,4 @@
+import KeyModel
 import TTLV
 
 /// The name of an attribute, in the form of KMIP 1.x. Names are compared as bytes.
@@ -13,8 +14,10 @@ struct AttributeName: Sendable {
         case fixed
         /// Only the server sets it.
         case readOnly
-        /// Setting it activates the object.
-        case activation
+        /// It says where a registered object has come from. A client can set it once.
+        case origin
+        /// A date that changes what the key does.
+        case date(ObjectDates.Kind)
         /// It is not stored, because a client could take it for a restriction that something enforces.
         case unsupported
     }
@@ -85,15 +88,19 @@ struct AttributeName: Sendable {
         guard let tag else {
             return exists(in: version) && parts?.vendor != Self.serverVendor ? .stored(isSingle: false) : .unsupported
         }
+        if let kind = ObjectDates.Kind(rawValue: text) { return .date(kind) }
         switch tag {
-        case .name, .objectGroup, .applicationSpecificInformation: return .stored(isSingle: false)
-        case .contactInformation, .operationPolicyName: return .stored(isSingle: true)
-        case .cryptographicAlgorithm, .cryptographicLength, .cryptographicUsageMask, .sensitive, .extractable:
+        case .name, .objectGroup, .applicationSpecificInformation, .alternativeName, .cryptographicParameters, .link,
+            .keyValueLocation:
+            return .stored(isSingle: false)
+        case .contactInformation, .operationPolicyName, .description, .comment: return .stored(isSingle: true)
+        case .cryptographicAlgorithm, .cryptographicLength, .cryptographicUsageMask, .sensitive, .extractable, .fresh:
             return .fixed
         case .uniqueIdentifier, .objectType, .state, .initialDate, .lastChangeDate, .compromiseDate, .digest,
-            .alwaysSensitive, .neverExtractable:
+            .alwaysSensitive, .neverExtractable, .compromiseOccurrenceDate, .revocationReason, .leaseTime,
+            .keyValuePresent, .destroyDate:
             return .readOnly
-        case .activationDate: return .activation
+        case .originalCreationDate, .randomNumberGenerator: return .origin
         default: return .unsupported
         }
     }

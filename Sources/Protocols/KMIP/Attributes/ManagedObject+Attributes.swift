@@ -4,20 +4,13 @@ import TTLV
 
 /// The attributes of an object: those that follow from its key, and those that clients have stored.
 extension ManagedObject {
-    private static let listedTags: [TTLVTag] = [
-        .uniqueIdentifier, .objectType, .cryptographicAlgorithm, .cryptographicLength, .cryptographicUsageMask, .state,
-        .initialDate, .activationDate, .deactivationDate, .compromiseDate, .lastChangeDate, .sensitive,
-    ]
-    /// PyKMIP's client fails on these in KMIP 2.0.
-    private static let tagsListedInVersion1: [TTLVTag] = [.originalCreationDate, .alwaysSensitive, .neverExtractable]
-
-    /// PyKMIP's client fails on the Digest of KMIP 1.0, which has no Key Format Type.
-    static func listsDigest(in version: KMIPVersion) -> Bool { version > .v10 }
+    /// The seconds for which a client may use an object that it has fetched, before it asks again.
+    static let leaseTime: UInt32 = 3600
 
     var objectType: KMIPObjectType {
         switch kind {
         case .symmetricKey: .symmetricKey
-        case .secret: .secretData
+        case .secret: secretFormat?.kind.objectType ?? .secretData
         case .privateKey: .privateKey
         case .publicKey: .publicKey
         }
@@ -40,25 +33,20 @@ extension ManagedObject {
         }
     }
 
+    /// Whether the version has this type of object.
+    func exists(in version: KMIPVersion) -> Bool { objectType != .template || version < .v20 }
+
     /// The object's Unique Identifier, as most answers begin with it.
     var identifier: TTLVItem { .text(.uniqueIdentifier, id.uuid) }
-
-    /// The attributes for a client that names none. PyKMIP's client fails on Link, Extractable and some others, so
-    /// those are given only by name.
-    func listedAttributes(in version: KMIPVersion) -> [Attribute] {
-        var tags = Self.listedTags
-        if Self.listsDigest(in: version) { tags.append(.digest) }
-        if version < .v20 { tags += Self.tagsListedInVersion1 }
-        var names = tags.map { AttributeName($0) }
-        for name in attributes.map({ AttributeName($0.name) }) where !names.contains(name) { names.append(name) }
-        return names.flatMap { instances(of: $0, in: version) }
-    }
 
     /// The instances of an attribute that a client of the version can be told.
     func instances(of name: AttributeName, in version: KMIPVersion) -> [Attribute] {
         var found = attributes.filter { $0.isNamed(name) }.compactMap { Attribute($0) }
         if found.isEmpty, let value = name.tag.flatMap({ derivedValue(of: $0, in: version) }) {
             found = [Attribute(name, value)]
+        }
+        if name.tag == .link, let link {
+            found.insert(.link(kind == .publicKey ? .privateKeyLink : .publicKeyLink, to: link), at: 0)
         }
         return found.filter { $0.exists(in: version) }
     }
@@ -70,21 +58,28 @@ extension ManagedObject {
         case .objectType: .enumeration(objectType.rawValue)
         case .cryptographicAlgorithm: algorithm.map { .enumeration($0.rawValue) }
         case .cryptographicLength: bits.map { .integer(Int32(clamping: $0)) }
-        case .cryptographicUsageMask: .integer(Int32(bitPattern: usageMask.rawValue))
+        case .cryptographicUsageMask: hasUsageMask ? .integer(Int32(bitPattern: usageMask.rawValue)) : nil
         case .state: .enumeration(kmipState.rawValue)
         case .digest: digestValue(in: version)
         case .initialDate: Self.date(createdAt)
         case .originalCreationDate: key.isImported ? nil : Self.date(createdAt)
         case .randomNumberGenerator: key.isImported ? nil : ServerDescription.randomNumberGenerator
         case .protectionStorageMask: ServerDescription.protectionStorageMask.value
-        case .activationDate: activatedAt.map(Self.date)
-        case .deactivationDate: deactivatedAt.map(Self.date)
+        case .activationDate: (activatedAt ?? dates.activation).map(Self.date)
+        case .processStartDate: dates.processStart.map(Self.date)
+        case .protectStopDate: dates.protectStop.map(Self.date)
+        case .deactivationDate: (deactivatedAt ?? dates.deactivation).map(Self.date)
         case .compromiseDate: compromisedAt.map(Self.date)
+        // The standard takes the Initial Date where nobody has given another.
+        case .compromiseOccurrenceDate: state == .compromised ? Self.date(revocation?.occurredAt ?? createdAt) : nil
+        case .revocationReason: revocationReason
+        case .fresh: isFresh.map { .boolean($0) }
+        case .leaseTime: .interval(Self.leaseTime)
+        case .keyValuePresent: .boolean(true)
         case .lastChangeDate: Self.date(changedAt)
         case .sensitive, .alwaysSensitive, .neverExtractable: .boolean(!isReleasable)
         case .extractable: .boolean(isReleasable)
         case .keyFormatType: version < .v20 ? nil : .enumeration(keyFormat.rawValue)
-        case .link: linkValue
         default: nil
         }
     }
@@ -100,10 +95,16 @@ extension ManagedObject {
         }
     }
 
-    private var linkValue: TTLVValue? {
-        guard let link else { return nil }
-        let type: KMIPLinkType = kind == .publicKey ? .privateKeyLink : .publicKeyLink
-        return .structure([.enumeration(type), .text(.linkedObjectIdentifier, link.uuid)])
+    private var hasUsageMask: Bool { !usageMask.isEmpty || objectType != .opaqueObject && objectType != .template }
+
+    /// An operator can compromise a key that a client has only deactivated, and can rotate a revoked pair.
+    private var revocationReason: TTLVValue? {
+        let code = revocation.flatMap { KMIPRevocationReason(rawValue: $0.code) }
+        guard let revocation, let code, state == (code.isCompromise ? .compromised : .deactivated) else {
+            return state == .compromised ? .structure([.enumeration(KMIPRevocationReason.keyCompromise)]) : nil
+        }
+        let message: [TTLVItem] = revocation.message.isEmpty ? [] : [.text(.revocationMessage, revocation.message)]
+        return .structure([.enumeration(code)] + message)
     }
 
     /// The field Key Format Type came with KMIP 1.1.
@@ -111,5 +112,22 @@ extension ManagedObject {
         guard let digest else { return nil }
         let fields: [TTLVItem] = [.enumeration(KMIPHashingAlgorithm.sha256), .bytes(.digestValue, digest)]
         return .structure(version > .v10 ? fields + [.enumeration(keyFormat)] : fields)
+    }
+}
+
+extension KMIPRevocationReason {
+    /// Whether a Revoke for this reason marks the key as compromised.
+    var isCompromise: Bool { self == .keyCompromise || self == .caCompromise }
+}
+
+extension SecretFormat.Kind {
+    /// The type under which clients know the bytes.
+    var objectType: KMIPObjectType {
+        switch self {
+        case .secretData: .secretData
+        case .opaqueObject: .opaqueObject
+        case .template: .template
+        case .opaqueKey: .symmetricKey
+        }
     }
 }

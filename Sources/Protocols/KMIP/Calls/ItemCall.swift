@@ -5,8 +5,8 @@ import ServiceCore
 import Synchronization
 import TTLV
 
-/// One batch item on its way to the service. It calls at most one method of the service, which authorizes the caller
-/// and writes the item's audit record.
+/// One batch item on its way to the service. It calls one method of the service, which authorizes the caller and writes
+/// the item's audit record. Only a template that the item names takes further calls.
 final class ItemCall: Sendable {
     /// What an item has produced.
     struct Answer: Sendable {
@@ -52,7 +52,8 @@ final class ItemCall: Sendable {
 
     func answer(in context: RequestContext) async throws(KMSError) -> Answer {
         do {
-            return try await perform(OperationRequest(item, in: version, now: setting.now), in: context)
+            return try await perform(
+                OperationRequest(withTemplates(in: context), in: version, now: setting.now), in: context)
         } catch {
             throw recordable(error)
         }
@@ -90,6 +91,23 @@ final class ItemCall: Sendable {
             receivesMaterial: setting.caller.isReleasable, context: context)
     }
 
+    /// The item with the attributes of the templates that it names.
+    private func withTemplates(in context: RequestContext) async throws -> RequestMessage.Item {
+        let makers: [KMIPOperation] = [.create, .createKeyPair, .register, .rekey]
+        guard version < .v20, makers.contains(where: { $0.rawValue == item.operation }) else { return item }
+        let caller = objectCaller(in: context)
+        var expanded = item
+        expanded.payload = try await StoredTemplate.expand(item.payload, in: version) { name in
+            if let id = try await objects.locate(ObjectQuery(name: Array(name.utf8)), for: caller).ids.first,
+                let template = try await StoredTemplate(objects.describe(id.uuid, for: caller), in: version)
+            {
+                return template
+            }
+            throw KMIPFailure(.itemNotFound, "no template has this Name: register one, or send its attributes")
+        }
+        return expanded
+    }
+
     // MARK: Operations
 
     private func perform(_ request: OperationRequest, in context: RequestContext) async throws -> Answer {
@@ -97,6 +115,13 @@ final class ItemCall: Sendable {
         let payload: [TTLVItem]
         switch request.kind {
         case .make(let object): payload = try await make(object, in: context)
+        case .rekey(let rekey):
+            let made = try await objects.replace(objectID(), for: caller) { object, id throws(KMSError) in
+                try checking { try rekey.replacement(of: object, id: id, for: setting.caller) }
+            }
+            payload = [made.identifier]
+        case .check(let use): payload = [try await object(fitFor: use, for: caller).identifier]
+        case .obtainLease: payload = try await lease(for: caller)
         case .locate(let search): return try await locate(search, for: caller)
         case .get(let get):
             let (object, contents) = try await objects.get(objectID(), for: caller) { object throws(KMSError) in
@@ -107,24 +132,47 @@ final class ItemCall: Sendable {
         case .getAttributeList: payload = try await attributeList(for: caller)
         case .changeAttribute(let change): payload = try await apply(change, for: caller)
         case .activate: payload = [try await objects.activate(objectID(), for: caller).identifier]
-        case .revoke(let isCompromised, let reason):
-            let object = try await objects.revoke(objectID(), isCompromised: isCompromised, reason: reason, for: caller)
+        case .revoke(let isCompromised, let reason, let revocation):
+            let object = try await objects.revoke(
+                objectID(), isCompromised: isCompromised, reason: reason, keeping: revocation, for: caller)
             payload = [object.identifier]
-        case .destroy: payload = [try await objects.destroy(objectID(), for: caller).identifier]
-        case .encrypt(let input):
+        case .destroy:
+            let protects = setting.caller.protectsPrivateKeys
+            payload = [try await objects.destroy(objectID(), protectingPrivateKeys: protects, for: caller).identifier]
+        case .encrypt(let request):
             let (object, ciphertext) = try await objects.encrypt(
-                input.data, with: objectID(), input.cipher, for: caller)
-            payload = [object.identifier] + input.answer(with: ciphertext, in: version)
-        case .decrypt(let input):
-            let (object, plaintext) = try await objects.decrypt(input.data, with: objectID(), input.cipher, for: caller)
+                with: objectID(), naming: request.given?.cipher, for: caller, input: reader(request))
+            payload = [object.identifier] + CipherRequest.answer(with: ciphertext, in: version)
+        case .decrypt(let request):
+            let (object, plaintext) = try await objects.decrypt(
+                with: objectID(), naming: request.given?.cipher, for: caller, input: reader(request))
             payload = [object.identifier, .bytes(.data, plaintext)]
-        case .sign(let message):
-            let (object, signature) = try await objects.sign(message, with: objectID(), for: caller)
+        case .sign(let request):
+            let (object, signature) = try await objects.sign(with: objectID(), for: caller, input: reader(request))
             payload = [object.identifier, .bytes(.signatureData, signature)]
         case .query(let functions): payload = setting.server.answer(to: functions, in: version)
         case .discoverVersions(let offered): payload = setting.server.versions(among: offered)
         }
         return Answer(payload: payload)
+    }
+
+    private func reader<Input>(_ request: Parameterized<Input>) -> (ManagedObject) throws(KMSError) -> Input {
+        { object throws(KMSError) in try self.checking { try request.input(for: object) } }
+    }
+
+    private func object(fitFor use: UseRequest, for caller: ObjectCaller) async throws -> ManagedObject {
+        try await objects.describe(objectID(), for: caller) { object, now in
+            use.obstacle(in: object, at: now).map(recordable)
+        }
+    }
+
+    private func lease(for caller: ObjectCaller) async throws -> [TTLVItem] {
+        let object = try await object(fitFor: UseRequest(), for: caller)
+        let seconds = UseRequest.lease(of: object, at: setting.now * 1000)
+        return [
+            object.identifier, TTLVItem(.leaseTime, .interval(seconds)),
+            .dateTime(.lastChangeDate, object.changedAt / 1000),
+        ]
     }
 
     private func make(_ request: NewObject, in context: RequestContext) async throws -> [TTLVItem] {
@@ -145,24 +193,23 @@ final class ItemCall: Sendable {
         case .pair(let bits, let privateHalf, let publicHalf):
             var patient = context
             patient.deadline = .now + Self.pairTimeout
+            // PyKMIP's client asks for no mask at all, and such a pair signs.
+            let main = privateHalf.settings(
+                defaultMask: publicHalf.usageMask.map(Self.counterpart) ?? .sign, for: setting.caller)
+            let half = publicHalf.settings(defaultMask: Self.counterpart(of: main.usageMask), for: setting.caller)
             let object = try await objects.createPair(
-                bits: bits,
-                private: privateHalf.settings(
-                    defaultMask: Self.counterpart(of: publicHalf.usageMask), for: setting.caller),
-                public: publicHalf.settings(
-                    defaultMask: Self.counterpart(of: privateHalf.usageMask), for: setting.caller),
-                for: objectCaller(in: patient))
+                bits: bits, private: main, public: half, for: objectCaller(in: patient))
             let publicID = object.link.map { [TTLVItem.text(.publicKeyUniqueIdentifier, $0.uuid)] } ?? []
             return [.text(.privateKeyUniqueIdentifier, object.id.uuid)] + publicID
         }
     }
 
     /// The mask for a half of a pair whose template has none.
-    private static func counterpart(of mask: UsageMask?) -> UsageMask {
+    private static func counterpart(of mask: UsageMask) -> UsageMask {
         let opposites: [(use: UsageMask, opposite: UsageMask)] = [
             (.sign, .verify), (.verify, .sign), (.encrypt, .decrypt), (.decrypt, .encrypt),
         ]
-        return UsageMask(opposites.filter { mask?.contains($0.use) == true }.map(\.opposite))
+        return UsageMask(opposites.filter { mask.contains($0.use) }.map(\.opposite))
     }
 
     private func secret(_ material: [UInt8]) throws -> SharedSecret {
@@ -197,29 +244,38 @@ final class ItemCall: Sendable {
     private func attributeList(for caller: ObjectCaller) async throws -> [TTLVItem] {
         let object = try await objects.describe(
             objectID(), withDigest: ManagedObject.listsDigest(in: version), for: caller)
-        var seen: Set<AttributeName> = []
-        let names = object.listedAttributes(in: version).map(\.name).filter { seen.insert($0).inserted }
-        return [object.identifier] + names.map { $0.reference(in: version) }
+        return [object.identifier] + object.attributeNames(in: version).map { $0.reference(in: version) }
     }
 
     private func apply(_ change: AttributeChange, for caller: ObjectCaller) async throws -> [TTLVItem] {
         let object: ManagedObject
         let changed: Attribute?
-        if let date = change.activationDate {
-            try date.requireDateHasCome(at: setting.now)
-            object = try await objects.activate(objectID(), for: caller) { object throws(KMSError) in
-                guard object.state != .preActive else { return }
-                throw KMSError(.permissionDenied, "only a pre-active object accepts an Activation Date")
-            }
+        if let (kind, date) = change.date {
+            object = try await set(kind, to: date, by: change, for: caller)
             changed = date
         } else {
             (object, changed) = try await objects.changeAttributes(of: objectID(), for: caller) {
-                _, attributes throws(KMSError) in
-                try checking { try change.apply(to: &attributes) }
+                object, attributes throws(KMSError) in
+                try checking { try change.apply(to: &attributes, of: object) }
             }
         }
         // Synology's client stops unless the answer repeats the attribute. KMIP 2.0 has no field for it.
         guard let changed, version < .v20 else { return [object.identifier] }
         return [object.identifier, changed.item(in: version)]
+    }
+
+    private func set(
+        _ kind: ObjectDates.Kind, to date: Attribute, by change: AttributeChange, for caller: ObjectCaller
+    ) async throws -> ManagedObject {
+        func accept(_ object: ManagedObject) throws(KMSError) {
+            guard kind != .activation || object.state == .preActive else {
+                throw KMSError(.permissionDenied, "only a pre-active object accepts an Activation Date")
+            }
+            try checking { try change.requireRoom(in: object) }
+        }
+        if try date.activates(at: setting.now) {
+            return try await objects.activate(objectID(), for: caller, accepting: accept)
+        }
+        return try await objects.setDate(kind, to: date.milliseconds(), of: objectID(), for: caller, accepting: accept)
     }
 }

@@ -8,7 +8,12 @@ struct ServerDescription: Sendable {
     static let protectionStorageMask = TTLVItem.integer(.protectionStorageMask, 1)
 
     private static let product = "Claviger"
-    private static let objectTypes: [KMIPObjectType] = [.symmetricKey, .publicKey, .privateKey, .secretData]
+    private static let objectTypes: [KMIPObjectType] = [
+        .symmetricKey, .publicKey, .privateKey, .template, .secretData, .opaqueObject,
+    ]
+    /// The Profile Names of KMIP 1.4 for servers: Baseline with TLS 1.2, Tape Library, Symmetric Key Lifecycle, Opaque
+    /// Managed Object Store, and Storage Array with Self-Encrypting Drives.
+    private static let profiles: [UInt32] = [0x7A, 0x80, 0x82, 0x90, 0x96]
 
     /// The version of the node's program.
     let release: String
@@ -22,7 +27,9 @@ struct ServerDescription: Sendable {
             let operations = SupportedOperation.all.map(\.operation).filter { $0.introduced <= version }
             fields += operations.map { .enumeration($0) }
         }
-        if functions.contains(.objects) { fields += Self.objectTypes.map { .enumeration($0) } }
+        if functions.contains(.objects) {
+            fields += Self.objectTypes.filter { $0 != .template || version < .v20 }.map { .enumeration($0) }
+        }
         if functions.contains(.serverInformation) {
             let details: [TTLVItem] = [
                 .text(.serverVersion, release), .text(.productName, Self.product), .text(.clusterInfo, clusterID),
@@ -31,6 +38,9 @@ struct ServerDescription: Sendable {
             fields.append(TTLVItem(.serverInformation, .structure(details.filter { $0.tag.exists(in: version) })))
         }
         if functions.contains(.rngs) { fields.append(TTLVItem(.rngParameters, Self.randomNumberGenerator)) }
+        if functions.contains(.profiles), version == .v14 {
+            fields += Self.profiles.map { .structure(.profileInformation, [TTLVItem(.profileName, .enumeration($0))]) }
+        }
         if functions.contains(.capabilities) {
             let capabilities: [TTLVItem] = [
                 .boolean(.streamingCapability, false), .boolean(.asynchronousCapability, false),

@@ -8,7 +8,7 @@ struct BatchIdentifiers: Sendable {
         case create = 0x03
         case createKeyPair, privateKey, publicKey
         case locate = 0x0B
-        case register
+        case register, rekey
     }
 
     private var latest: [Source: String] = [:]
@@ -26,12 +26,13 @@ struct BatchIdentifiers: Sendable {
         case .create: sources = [.create]
         case .register: sources = [.register]
         case .locate: sources = [.locate]
+        case .rekey: sources = [.rekey]
+        case .check where ids.isEmpty: sources = []
         case .createKeyPair:
             sources = [.createKeyPair, .privateKey]
             latest[.publicKey] = ids.last
         // These are not supported, and would have replaced or emptied the placeholder.
-        case .rekey, .rekeyKeyPair, .deriveKey, .certify, .recertify, .check, .recover, .createSplitKey, .joinSplitKey,
-            .import:
+        case .rekeyKeyPair, .deriveKey, .certify, .recertify, .recover, .createSplitKey, .joinSplitKey, .import:
             sources = []
         default: return
         }

@@ -12,7 +12,7 @@ package struct RequestMessage: Sendable {
         /// Whether the client wants no Data in the answer.
         let isEphemeral: Bool
         let hasCriticalExtension: Bool
-        let payload: TTLVItem
+        var payload: TTLVItem
 
         init(_ item: TTLVItem) throws {
             operation = try item.required(.operation).enumeration()

@@ -102,7 +102,7 @@ final class KMIPAdmission: Sendable {
         let caller = KMIPCaller(
             placement: placement, tenant: binding.value.tenant, binding: binding.name,
             principal: bindings.status(of: binding, at: runtime).principal, isReleasable: binding.value.isReleasable,
-            authorityJurisdiction: vouched?.jurisdiction)
+            protectsPrivateKeys: binding.value.protectsPrivateKeys, authorityJurisdiction: vouched?.jurisdiction)
         let names = [key, certificate.uri].compactMap { $0 }
         return Pass(caller: caller, binding: binding, term: certificate.term, names: names, vouched: vouched)
     }

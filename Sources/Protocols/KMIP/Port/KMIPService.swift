@@ -10,6 +10,8 @@ package struct KMIPCaller: Hashable, Sendable {
     package let principal: String
     /// Whether the objects that the caller makes can be given out, and whether it may get secret material.
     package let isReleasable: Bool
+    /// Whether the caller is refused the Destroy of a public key.
+    let protectsPrivateKeys: Bool
     /// The jurisdiction that the authority of the caller's certificate is confined to, if any.
     let authorityJurisdiction: String?
 }

@@ -71,27 +71,32 @@ struct AttributeChange: Sendable {
         return try Attribute(children[0], in: .v20)
     }
 
-    /// The Activation Date that the request sets, if it does. That is no change of attributes, but an activation.
-    var activationDate: Attribute? {
+    /// The date that the request sets, if it does. That is no change of attributes, but one of what the key does.
+    var date: (kind: ObjectDates.Kind, attribute: Attribute)? {
+        guard case .date(let which) = name.rule(in: version) else { return nil }
         switch kind {
-        case .add(let new), .modify(_, let new): name.tag == .activationDate ? new : nil
-        case .delete: nil
+        case .add(let new), .modify(_, let new): return (which, new)
+        case .delete: return nil
         }
     }
 
+    /// Refuses to add an attribute of which the object has its one instance.
+    func requireRoom(in object: ManagedObject) throws {
+        guard case .add = kind, !object.instances(of: name, in: version).isEmpty else { return }
+        throw KMIPFailure(
+            .illegalOperation, inVersion2: .attributeSingleValued,
+            "the object has its one \(name) already: use Modify Attribute")
+    }
+
     /// Changes an object's stored attributes, and returns the instance that KMIP 1.x repeats in its answer.
-    func apply(to attributes: inout [KeyAttribute]) throws -> Attribute? {
-        let isSingle = try requireChangeable()
+    func apply(to attributes: inout [KeyAttribute], of object: ManagedObject) throws -> Attribute? {
+        let isSingle = try requireChangeable(in: object)
         switch kind {
         case .add(let new):
-            if isSingle, attributes.contains(where: { $0.isNamed(name) }) {
-                throw KMIPFailure(
-                    .illegalOperation, inVersion2: .attributeSingleValued,
-                    "the object has its one \(name) already: use Modify Attribute")
-            }
+            if isSingle { try requireRoom(in: object) }
             let stored = try new.stored(from: version)
             try attributes.requireNameIsNew(stored)
-            return Attribute(attributes.add(stored))
+            return Attribute(attributes.add(stored, toHalfOfPair: object.link != nil))
         case .modify(let selection, let new):
             let positions = try positions(of: selection, in: attributes, ifAbsent: .invalidField)
             if case .all = selection, positions.count > 1 {
@@ -111,10 +116,13 @@ struct AttributeChange: Sendable {
     }
 
     /// Returns whether an object can have only one instance of the attribute.
-    private func requireChangeable() throws -> Bool {
+    private func requireChangeable(in object: ManagedObject) throws -> Bool {
         switch name.rule(in: version) {
         case .stored(let isSingle): return isSingle
-        case .fixed, .readOnly, .activation: throw name.unchangeable
+        case .origin:
+            guard case .add = kind, object.instances(of: name, in: version).isEmpty else { throw name.unchangeable }
+            return true
+        case .fixed, .readOnly, .date: throw name.unchangeable
         case .unsupported: throw name.unsupported
         }
     }

@@ -1,8 +1,9 @@
+import KeyModel
 import KeyOperations
 import TTLV
 
-/// The Cryptographic Parameters of Encrypt, Decrypt or Sign. Objects store none, so every request must have them.
-struct CryptographicParameters {
+/// The Cryptographic Parameters of Encrypt, Decrypt or Sign.
+struct CryptographicParameters: Sendable {
     /// The length of a tag of GCM, in bytes.
     static let tagLength = 16
     private static let mgf1: UInt32 = 1
@@ -12,16 +13,48 @@ struct CryptographicParameters {
     private let mode: KMIPBlockCipherMode?
     private let padding: KMIPPadding?
 
-    init(of payload: TTLVItem) throws {
+    /// The parameters of a request; nil if it leaves them to its object.
+    static func given(in payload: TTLVItem) throws -> Self? {
         // A request that is both the first and the last part is complete.
         let isFirst = try payload.optional(.initIndicator)?.boolean() ?? false
         let isLast = try payload.optional(.finalIndicator)?.boolean() ?? false
         guard isFirst == isLast, try payload.optional(.correlationValue) == nil else {
             throw KMIPFailure.unsupported("streaming", instead: "send all data in one request")
         }
-        guard let item = try payload.optional(.cryptographicParameters) else {
-            throw KMIPFailure(.missingData, "the request has no Cryptographic Parameters, and objects store none")
+        guard let item = try payload.optional(.cryptographicParameters), try !item.children().isEmpty else {
+            return nil
         }
+        return try Self(item)
+    }
+
+    /// The parameters that an object stores. The standard takes those with the lowest index.
+    static func stored(in object: ManagedObject) throws -> Self {
+        let all = object.attributes.filter { $0.isNamed(AttributeName(.cryptographicParameters)) }
+        guard let first = all.min(by: { $0.index < $1.index }).flatMap({ Attribute($0) }) else {
+            throw KMIPFailure(.missingData, "neither the request nor the object has Cryptographic Parameters")
+        }
+        return try Self(first.content)
+    }
+
+    /// Refuses to store parameters whose fields have wrong types. Any cipher may be named, because a client that
+    /// fetches its key computes by itself.
+    static func requireWellFormed(_ item: TTLVItem) throws {
+        let enumerations: [TTLVTag] = [
+            .blockCipherMode, .paddingMethod, .hashingAlgorithm, .keyRoleType, .digitalSignatureAlgorithm,
+            .cryptographicAlgorithm, .maskGenerator, .maskGeneratorHashingAlgorithm,
+        ]
+        let integers: [TTLVTag] = [
+            .ivLength, .tagLength, .fixedFieldLength, .invocationFieldLength, .counterLength, .initialCounterValue,
+            .saltLength, .trailerField,
+        ]
+        try item.allowOnly(enumerations + integers + [.randomIV, .pSource])
+        for tag in enumerations { _ = try item.optional(tag)?.enumeration() }
+        for tag in integers { _ = try item.optional(tag)?.integer() }
+        _ = try item.optional(.randomIV)?.boolean()
+        _ = try item.optional(.pSource)?.bytes()
+    }
+
+    private init(_ item: TTLVItem) throws {
         self.item = item
         algorithm = try item.optional(.cryptographicAlgorithm)?.enumeration(as: KMIPAlgorithm.self)
         mode = try item.optional(.blockCipherMode)?.enumeration(as: KMIPBlockCipherMode.self)
@@ -117,4 +150,19 @@ struct CryptographicParameters {
         }
         return word
     }
+}
+
+/// The input of Encrypt, Decrypt or Sign, which depends on Cryptographic Parameters.
+struct Parameterized<Input: Sendable>: Sendable {
+    /// Nil if the request leaves the parameters to its object.
+    let given: Input?
+    private let reader: @Sendable (CryptographicParameters) throws -> Input
+
+    /// A request with parameters of its own is checked now, and one without them when its object is known.
+    init(_ payload: TTLVItem, _ reader: @escaping @Sendable (CryptographicParameters) throws -> Input) throws {
+        given = try CryptographicParameters.given(in: payload).map(reader)
+        self.reader = reader
+    }
+
+    func input(for object: ManagedObject) throws -> Input { try given ?? reader(.stored(in: object)) }
 }

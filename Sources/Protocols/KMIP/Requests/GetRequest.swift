@@ -7,15 +7,16 @@ struct GetRequest: Sendable {
     /// It may be a number that no version defines.
     private let format: UInt32?
     private let isWrapped: Bool
-    private let isCompressed: Bool
+    private let version: KMIPVersion
 
-    /// Key Wrap Type changes nothing, because no object is registered wrapped.
-    init(_ payload: TTLVItem) throws {
+    /// Key Wrap Type changes nothing, because no object is registered wrapped. Neither does Key Compression Type, which
+    /// only concerns elliptic curves.
+    init(_ payload: TTLVItem, in version: KMIPVersion) throws {
         try payload.allowOnly(
             [.uniqueIdentifier, .keyFormatType, .keyWrapType, .keyCompressionType, .keyWrappingSpecification])
         format = try payload.optional(.keyFormatType)?.enumeration()
         isWrapped = try payload.optional(.keyWrappingSpecification) != nil
-        isCompressed = try payload.optional(.keyCompressionType) != nil
+        self.version = version
     }
 
     /// The format of the answer. Throws if the object cannot be given as it is asked for.
@@ -27,13 +28,13 @@ struct GetRequest: Sendable {
         }
         // The service refuses an object that never leaves, and no other format would help.
         guard object.isReleasable else { return object.keyFormat }
-        guard !isCompressed else {
-            throw KMIPFailure(.keyCompressionTypeNotSupported, "only elliptic-curve keys can be compressed")
+        guard object.exists(in: version) else {
+            throw KMIPFailure(.illegalOperation, "KMIP \(version) has no templates: get this one in KMIP 1.x")
         }
         guard let format else { return object.keyFormat }
         let offered: [KMIPKeyFormat] =
             switch object.kind {
-            case .symmetricKey: [.raw, .transparentSymmetricKey]
+            case .symmetricKey: [.raw, .opaque, .transparentSymmetricKey]
             case .secret: [.raw, .opaque]
             case .privateKey, .publicKey: [.pkcs1, .x509]
             }
@@ -50,24 +51,31 @@ struct GetRequest: Sendable {
             case .material(let bytes): bytes
             case .publicKey(let pkcs1, let subjectPublicKeyInfo): format == .x509 ? subjectPublicKeyInfo : pkcs1
             }
+        let body: TTLVItem =
+            switch object.objectType {
+            case .opaqueObject:
+                .structure(.opaqueObject, [type(.opaqueDataType, of: object), .bytes(.opaqueDataValue, material)])
+            case .template: try TTLVItem(parsing: material)
+            case .secretData:
+                .structure(.secretData, [type(.secretDataType, of: object), block(material, as: format, of: nil)])
+            case .publicKey: .structure(.publicKey, [block(material, as: format, of: object)])
+            default: .structure(.symmetricKey, [block(material, as: format, of: object)])
+            }
+        return [.enumeration(object.objectType), object.identifier, body]
+    }
+
+    private func type(_ tag: TTLVTag, of object: ManagedObject) -> TTLVItem? {
+        object.secretFormat.map { TTLVItem(tag, .enumeration($0.type)) }
+    }
+
+    /// The block of a key has its algorithm and its length.
+    private func block(_ material: [UInt8], as format: KMIPKeyFormat, of key: ManagedObject?) -> TTLVItem {
         let content: TTLVItem =
             format == .transparentSymmetricKey
             ? .structure(.keyMaterial, [.bytes(.key, material)]) : .bytes(.keyMaterial, material)
-        let block = TTLVItem.structure(
-            .keyBlock,
-            [
-                .enumeration(format), .structure(.keyValue, [content]),
-                object.algorithm.map { .enumeration($0) },
-                object.bits.map { .integer(.cryptographicLength, Int32(clamping: $0)) },
-            ])
-        let secretType = object.secretFormat.map { TTLVItem(.secretDataType, .enumeration($0.type)) }
-        let tag: TTLVTag =
-            switch object.kind {
-            case .symmetricKey: .symmetricKey
-            case .secret: .secretData
-            case .privateKey: .privateKey
-            case .publicKey: .publicKey
-            }
-        return [.enumeration(object.objectType), object.identifier, .structure(tag, [secretType, block])]
+        let description = [TTLVTag.cryptographicAlgorithm, .cryptographicLength].map {
+            key?.instances(of: AttributeName($0), in: version).first?.content
+        }
+        return .structure(.keyBlock, [.enumeration(format), .structure(.keyValue, [content])] + description)
     }
 }

@@ -101,11 +101,14 @@ struct LocateRequest: Sendable {
 
     /// `limit` is the most identifiers that the answer has room for.
     func query(limit: Int) -> ObjectQuery {
-        ObjectQuery(name: name, offset: offset, limit: min(maximumItems, limit), countsAll: countsAll) { object in
-            canMatch
+        var query = ObjectQuery(name: name, offset: offset, limit: min(maximumItems, limit), countsAll: countsAll) {
+            object in
+            canMatch && object.exists(in: version)
                 && conditions.allSatisfy { name, condition in
                     condition.isMet(byOneOf: object.instances(of: name, in: version))
                 }
         }
+        query.readsFreshness = conditions.contains { $0.name.tag == .fresh }
+        return query
     }
 }

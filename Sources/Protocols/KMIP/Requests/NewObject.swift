@@ -16,7 +16,7 @@ enum NewObject: Sendable {
                 "Create makes only a Symmetric Key: use Create Key Pair or Register")
         }
         let attributes = try Template.Field.object.attributes(of: payload, in: version)
-        let template = try Template(attributes, for: .symmetricKey, in: version, now: now)
+        let template = try Template(attributes, for: .symmetricKey, .generated, in: version, now: now)
         try template.requireAlgorithm(.aes, named: "AES")
         return .key(bits: try template.requiredBits(), template)
     }
@@ -27,7 +27,7 @@ enum NewObject: Sendable {
         func half(_ field: Template.Field, _ type: KMIPObjectType) throws -> Template {
             let own = try field.attributes(of: payload, in: version)
             let all = Template.merge(common: common, own: own, in: version)
-            let template = try Template(all, for: type, in: version, now: now)
+            let template = try Template(all, for: type, .generated, in: version, now: now)
             try template.requireAlgorithm(.rsa, named: "RSA")
             return template
         }
@@ -42,30 +42,55 @@ enum NewObject: Sendable {
 
     static func register(_ payload: TTLVItem, in version: KMIPVersion, now: Int64) throws -> Self {
         let type = try payload.required(.objectType).enumeration(as: KMIPObjectType.self)
-        guard type == .symmetricKey || type == .secretData else {
-            throw KMIPFailure.unsupported("registering this Object Type", instead: "use Symmetric Key or Secret Data")
+        let tags: [KMIPObjectType: TTLVTag] = [
+            .symmetricKey: .symmetricKey, .secretData: .secretData, .opaqueObject: .opaqueObject, .template: .template,
+        ]
+        guard let tag = tags[type], type != .template || version < .v20 else {
+            throw KMIPFailure.unsupported(
+                "registering this Object Type", instead: "use Symmetric Key, Secret Data or Opaque Object")
         }
-        let tag: TTLVTag = type == .symmetricKey ? .symmetricKey : .secretData
         try allow([.objectType, Template.Field.object.tag(in: version), tag], in: payload)
         let object = try payload.required(tag)
-        let block = try KeyBlock(object.required(.keyBlock), of: type, in: version)
-        var attributes = try Template.Field.object.attributes(of: payload, in: version) + block.attributes
-        guard type == .symmetricKey else {
-            let kind = try object.required(.secretDataType).enumeration()
-            let template = try Template(attributes, for: type, in: version, now: now)
-            return .registeredSecret(
-                block.material, SecretFormat(type: kind, keyFormat: block.format.rawValue), template)
+        let own = try Template.Field.object.attributes(of: payload, in: version)
+        func template(_ attributes: [Attribute], _ source: Template.Source = .registeredBytes) throws -> Template {
+            try Template(own + attributes, for: type, source, in: version, now: now)
         }
-        attributes += block.description
-        let template = try Template(attributes, for: type, in: version, now: now)
-        try template.requireAlgorithm(.aes, named: "AES")
-        guard template.bits == nil || template.bits == block.material.count * 8 else {
-            throw KMIPFailure(.invalidField, "Cryptographic Length is not the number of bits in Key Material")
+        switch type {
+        case .opaqueObject:
+            try object.allowOnly([.opaqueDataType, .opaqueDataValue])
+            let format = SecretFormat(
+                .opaqueObject, type: try object.required(.opaqueDataType).enumeration(), as: .opaque)
+            return .registeredSecret(try object.required(.opaqueDataValue).bytes(), format, try template([]))
+        case .template:
+            let stored = try StoredTemplate(registering: object, in: version, now: now)
+            var settings = try template(stored.names)
+            try settings.store(stored.attribute, from: version)
+            return .registeredSecret(object.encoded, SecretFormat(.template, type: 0, as: .opaque), settings)
+        case .secretData:
+            let block = try KeyBlock(object.required(.keyBlock), of: type, in: version)
+            let format = SecretFormat(
+                .secretData, type: try object.required(.secretDataType).enumeration(), as: block.format)
+            return .registeredSecret(block.material, format, try template(block.attributes))
+        default:
+            let block = try KeyBlock(object.required(.keyBlock), of: type, in: version)
+            let settings = try template(block.attributes + block.description, .registeredKey)
+            try settings.requireAlgorithm(.aes, named: "AES")
+            let bits = block.material.count * 8
+            let hasStatedLength = settings.bits ?? bits == bits
+            // Rook declares the 128 bytes of a disk's passphrase as an AES key of 256 bits.
+            if block.format == .opaque, !hasStatedLength || ![128, 192, 256].contains(bits) {
+                let format = SecretFormat(.opaqueKey, type: 0, as: .opaque)
+                return .registeredSecret(block.material, format, try template(block.attributes + block.description))
+            }
+            guard hasStatedLength else {
+                throw KMIPFailure(.invalidField, "Cryptographic Length is not the number of bits in Key Material")
+            }
+            return .registeredKey(block.material, settings)
         }
-        return .registeredKey(block.material, template)
     }
 
-    private static func allow(_ fields: [TTLVTag], in payload: TTLVItem) throws {
+    /// Refuses other fields than these and the Protection Storage Masks.
+    static func allow(_ fields: [TTLVTag], in payload: TTLVItem) throws {
         let masks: [TTLVTag] = [
             .protectionStorageMasks, .commonProtectionStorageMasks, .privateProtectionStorageMasks,
             .publicProtectionStorageMasks,
@@ -82,6 +107,12 @@ enum NewObject: Sendable {
     }
 }
 
+extension SecretFormat {
+    fileprivate init(_ kind: Kind, type: UInt32, as format: KMIPKeyFormat) {
+        self.init(kind, type: type, keyFormat: format.rawValue)
+    }
+}
+
 /// The Key Block of a registered object.
 private struct KeyBlock {
     let format: KMIPKeyFormat
@@ -95,14 +126,12 @@ private struct KeyBlock {
         guard try block.optional(.keyWrappingData) == nil else {
             throw KMIPFailure.unsupported("registering a wrapped object", instead: "send it unwrapped")
         }
-        guard try block.optional(.keyCompressionType) == nil else {
-            throw KMIPFailure(.keyCompressionTypeNotSupported, "only elliptic-curve keys can be compressed")
-        }
         let described: [TTLVTag] = [.cryptographicAlgorithm, .cryptographicLength]
-        try block.allowOnly([.keyFormatType, .keyValue] + described)
-        let other: KMIPKeyFormat = type == .symmetricKey ? .transparentSymmetricKey : .opaque
+        // Key Compression Type only concerns elliptic curves, but pg_tde sends one with each AES key.
+        try block.allowOnly([.keyFormatType, .keyCompressionType, .keyValue] + described)
+        let formats: [KMIPKeyFormat] = [.raw, .opaque] + (type == .symmetricKey ? [.transparentSymmetricKey] : [])
         let named = KMIPKeyFormat(rawValue: try block.required(.keyFormatType).enumeration())
-        guard let named, named == .raw || named == other else {
+        guard let named, formats.contains(named) else {
             throw KMIPFailure(.keyFormatTypeNotSupported, "this Key Format Type does not fit the object: use Raw")
         }
         // From KMIP 1.2 on, a block without a value describes a key that is kept elsewhere.

@@ -1,3 +1,4 @@
+import KeyModel
 import KeyOperations
 package import TTLV
 
@@ -5,6 +6,9 @@ package import TTLV
 package struct OperationRequest: Sendable {
     enum Kind: Sendable {
         case make(NewObject)
+        case rekey(RekeyRequest)
+        case check(UseRequest)
+        case obtainLease
         case locate(LocateRequest)
         case get(GetRequest)
         /// No names stand for all attributes.
@@ -12,11 +16,12 @@ package struct OperationRequest: Sendable {
         case getAttributeList
         case changeAttribute(AttributeChange)
         case activate
-        case revoke(isCompromised: Bool, reason: String)
+        /// `reason` is for the audit record.
+        case revoke(isCompromised: Bool, reason: String, ObjectRevocation)
         case destroy
-        case encrypt(CipherRequest)
-        case decrypt(CipherRequest)
-        case sign(SignatureRequest)
+        case encrypt(Parameterized<ObjectCipherInput>)
+        case decrypt(Parameterized<ObjectCipherInput>)
+        case sign(Parameterized<SignatureRequest>)
         case query(Set<KMIPQueryFunction>)
         /// No versions stand for all.
         case discoverVersions([KMIPVersion])
@@ -49,7 +54,10 @@ package struct OperationRequest: Sendable {
         case .createKeyPair: return .make(try .createKeyPair(payload, in: version, now: now))
         case .register: return .make(try .register(payload, in: version, now: now))
         case .locate: return .locate(try LocateRequest(payload, in: version))
-        case .get: return .get(try GetRequest(payload))
+        case .rekey: return .rekey(try RekeyRequest(payload, in: version, now: now))
+        case .check: return .check(try UseRequest(check: payload))
+        case .obtainLease: return try withoutFields(.obtainLease)
+        case .get: return .get(try GetRequest(payload, in: version))
         case .getAttributes: return .getAttributes(try names(in: payload, in: version))
         case .getAttributeList: return try withoutFields(.getAttributeList)
         case .addAttribute: return .changeAttribute(try .add(payload, in: version))
@@ -58,8 +66,8 @@ package struct OperationRequest: Sendable {
         case .activate: return try withoutFields(.activate)
         case .revoke: return try revocation(in: payload)
         case .destroy: return try withoutFields(.destroy)
-        case .encrypt: return .encrypt(try .encrypt(payload))
-        case .decrypt: return .decrypt(try .decrypt(payload, in: version))
+        case .encrypt: return .encrypt(try CipherRequest.encrypt(payload))
+        case .decrypt: return .decrypt(try CipherRequest.decrypt(payload, in: version))
         case .sign: return .sign(try signature(in: payload))
         case .query:
             try payload.allowOnly([.queryFunction])
@@ -96,19 +104,25 @@ package struct OperationRequest: Sendable {
         let reason = try payload.required(.revocationReason)
         let code = try reason.required(.revocationReasonCode).enumeration(as: KMIPRevocationReason.self)
         let message = try reason.optional(.revocationMessage)?.text() ?? ""
+        // Neither a long message nor a strange date may stand in the way of a revocation.
+        let occurrence = try? payload.optional(.compromiseOccurrenceDate)?.dateTime()
+        let kept = ObjectRevocation(
+            code: code.rawValue,
+            message: String(message.unicodeScalars.prefix(ObjectRevocation.maximumMessageBytes / 4)),
+            occurredAt: code.isCompromise ? occurrence.map { min(max($0, 0), Milliseconds.latest / 1000) * 1000 } : nil)
         return .revoke(
-            isCompromised: code == .keyCompromise || code == .caCompromise,
-            reason: message.isEmpty ? "\(code)" : "\(code): \(message)")
+            isCompromised: code.isCompromise, reason: message.isEmpty ? "\(code)" : "\(code): \(message)", kept)
     }
 
-    private static func signature(in payload: TTLVItem) throws -> SignatureRequest {
+    private static func signature(in payload: TTLVItem) throws -> Parameterized<SignatureRequest> {
         try payload.allowOnly(CipherRequest.commonFields + [.digestedData])
-        let parameters = try CryptographicParameters(of: payload)
-        switch (try payload.optional(.data)?.bytes(), try payload.optional(.digestedData)?.bytes()) {
-        case (let message?, nil): return try parameters.signature(of: message, isDigest: false)
-        case (nil, let digest?): return try parameters.signature(of: digest, isDigest: true)
-        case (nil, nil): throw KMIPFailure(.missingData, "Sign needs Data or Digested Data")
-        default: throw KMIPFailure(.invalidField, "the request has both Data and Digested Data")
+        return try Parameterized(payload) { parameters in
+            switch (try payload.optional(.data)?.bytes(), try payload.optional(.digestedData)?.bytes()) {
+            case (let message?, nil): return try parameters.signature(of: message, isDigest: false)
+            case (nil, let digest?): return try parameters.signature(of: digest, isDigest: true)
+            case (nil, nil): throw KMIPFailure(.missingData, "Sign needs Data or Digested Data")
+            default: throw KMIPFailure(.invalidField, "the request has both Data and Digested Data")
+            }
         }
     }
 }

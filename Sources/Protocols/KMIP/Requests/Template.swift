@@ -11,6 +11,8 @@ struct Template: Sendable {
         static let privateKey = Field(old: .privateKeyTemplateAttribute, new: .privateKeyAttributes)
         static let publicKey = Field(old: .publicKeyTemplateAttribute, new: .publicKeyAttributes)
 
+        static let all = [object, common, privateKey, publicKey]
+
         let old: TTLVTag
         let new: TTLVTag
 
@@ -20,9 +22,6 @@ struct Template: Sendable {
         func attributes(of payload: TTLVItem, in version: KMIPVersion) throws -> [Attribute] {
             guard let item = try payload.optional(tag(in: version)) else { return [] }
             guard version < .v20 else { return try item.children().map { try Attribute($0, in: version) } }
-            guard try item.all(.name).isEmpty else {
-                throw KMIPFailure(.itemNotFound, "this server stores no templates: put the attributes into the request")
-            }
             try item.allowOnly([.attribute])
             return try Attribute.all(within: item, in: version)
         }
@@ -36,11 +35,26 @@ struct Template: Sendable {
     private(set) var usageMask: UsageMask?
     private var isSensitive: Bool?
     private var isExtractable: Bool?
-    private var isActive = false
+    private(set) var isActive = false
+    private(set) var dates = ObjectDates()
     private var stored: [KeyAttribute] = []
+    private let type: KMIPObjectType
+    private let source: Source
+
+    /// Where the bytes of a new object come from.
+    enum Source {
+        case generated
+        case registeredKey
+        /// The server only keeps them, so it also keeps what the client says of their algorithm and length.
+        case registeredBytes
+    }
 
     /// `now` is in seconds since 1970.
-    init(_ attributes: [Attribute], for type: KMIPObjectType, in version: KMIPVersion, now: Int64) throws {
+    init(_ attributes: [Attribute], for type: KMIPObjectType, _ source: Source, in version: KMIPVersion, now: Int64)
+        throws
+    {
+        self.type = type
+        self.source = source
         guard attributes.count <= Self.maximumAttributes else {
             throw KMIPFailure(.invalidField, "the template has more attributes than an object can store")
         }
@@ -55,13 +69,18 @@ struct Template: Sendable {
             case .stored: try store(attribute, from: version)
             case .fixed:
                 try fix(attribute)
-                // A secret's key has no algorithm or length of its own, so what the client says is kept.
                 let describesMaterial = [.cryptographicAlgorithm, .cryptographicLength].contains(attribute.name.tag)
-                if type == .secretData, describesMaterial { try store(attribute, from: version) }
-            case .activation:
-                try attribute.requireDateHasCome(at: now)
+                let isServed = attribute.content == .boolean(.fresh, false)
+                if isServed || source == .registeredBytes && describesMaterial { try store(attribute, from: version) }
+            case .origin:
+                guard source != .generated || attribute.name.tag == .originalCreationDate else {
+                    throw attribute.name.unchangeable
+                }
+                try store(attribute, from: version)
+            case .date where try attribute.activates(at: now):
                 try store(attribute, from: version)
                 isActive = true
+            case .date(let kind): dates[kind] = try attribute.milliseconds()
             case .readOnly:
                 guard attribute.content == .enumeration(type) else { throw attribute.name.unchangeable }
             case .unsupported: throw attribute.name.unsupported
@@ -69,7 +88,7 @@ struct Template: Sendable {
         }
     }
 
-    /// The attributes of one half of a pair. Its own replace the common ones that can have only one value.
+    /// Both lists together. The `own` attributes replace the common ones that can have only one value.
     static func merge(common: [Attribute], own: [Attribute], in version: KMIPVersion) -> [Attribute] {
         let replaced = Set(own.map(\.name).filter { isSingle($0.rule(in: version)) })
         return common.filter { !replaced.contains($0.name) } + own
@@ -79,10 +98,11 @@ struct Template: Sendable {
         if case .stored(let isSingle) = rule { isSingle } else { true }
     }
 
-    private mutating func store(_ attribute: Attribute, from version: KMIPVersion) throws {
+    /// Adds an attribute that the object keeps as it is.
+    mutating func store(_ attribute: Attribute, from version: KMIPVersion) throws {
         let new = try attribute.stored(from: version)
         try stored.requireNameIsNew(new)
-        stored.add(new)
+        stored.add(new, toHalfOfPair: type == .privateKey || type == .publicKey)
     }
 
     private mutating func fix(_ attribute: Attribute) throws {
@@ -92,6 +112,7 @@ struct Template: Sendable {
         case .cryptographicUsageMask:
             usageMask = UsageMask(rawValue: UInt32(bitPattern: try attribute.read { try $0.integer() }))
         case .sensitive: isSensitive = try attribute.read { try $0.boolean() }
+        case .fresh: _ = try attribute.read { try $0.boolean() }
         default: isExtractable = try attribute.read { try $0.boolean() }
         }
     }
@@ -115,8 +136,13 @@ struct Template: Sendable {
         let isKeptIn = isSensitive == true || isExtractable == false
         // A caller that gets no material is refused for Extractable, whatever else it asks for.
         let isRequired = isExtractable == true && !(isKeptIn && caller.isReleasable)
-        return ObjectTemplate(
+        var settings = ObjectTemplate(
             usageMask: usageMask ?? defaultMask, attributes: stored, isActive: isActive,
             release: isRequired ? .required : isKeptIn ? .refused : .asBound)
+        settings.dates = dates
+        // PyKMIP's client names each object that it registers after its type, unless its user gives a Name.
+        let defaultName = source == .generated ? nil : Array(type.name.utf8)
+        settings.defaultName = stored.first { $0.isObjectName && $0.value == defaultName }
+        return settings
     }
 }

@@ -31,6 +31,7 @@ package struct BindingHandler: NativeHandler {
         wanted.principal = request.principal
         wanted.isReleasable = request.releasable
         wanted.jurisdictions = request.jurisdictions
+        wanted.protectsPrivateKeys = request.protectPrivateKeys
         wanted.replaces = request.replace
         let written = try await service.bind(
             request.name, as: wanted, in: request.placement, idempotencyKey: Array(request.idempotencyKey), in: context)
@@ -69,6 +70,7 @@ package struct BindingHandler: NativeHandler {
         row.principal = status.principal
         row.releasable = binding.isReleasable
         row.jurisdictions = binding.jurisdictions
+        row.protectsPrivateKeys = binding.protectsPrivateKeys
         row.issuer = binding.issuer
         row.created = status.binding.createdAt
         row.problem = status.problem ?? ""

@@ -1,6 +1,7 @@
 import Bytes
 import ClientAPI
 import KeyModel
+import Telemetry
 
 extension KeyModel.Key {
     /// Empty for a key that does not exist for KMIP clients.
@@ -14,6 +15,12 @@ extension KeyModel.Key {
                 var row = Claviger_V1_KmipObject.Attribute()
                 row.name = attribute.name
                 row.value = attribute.text ?? "0x" + Hexadecimal.encode(attribute.value)
+                return row
+            }
+            message.attributes += object.dates.all.map { kind, date in
+                var row = Claviger_V1_KmipObject.Attribute()
+                row.name = kind.rawValue
+                row.value = Telemetry.Timestamp.text(seconds: date / 1000, milliseconds: date % 1000)
                 return row
             }
             return message

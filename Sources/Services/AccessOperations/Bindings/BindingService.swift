@@ -14,6 +14,7 @@ package struct BindingService: Sendable {
         package var principal = ""
         package var isReleasable = false
         package var jurisdictions: [String] = []
+        package var protectsPrivateKeys = false
         /// Whether a different binding of the name is replaced.
         package var replaces = false
 
@@ -40,6 +41,9 @@ package struct BindingService: Sendable {
             let wanted = try binding(for: request, issuer: context.principal)
             call.record.tenant = wanted.tenant.rawValue
             if let problem = problem(of: wanted, named: name, at: runtime) { throw KMSError(.invalidRequest, problem) }
+            if wanted.protectsPrivateKeys {
+                try await core.requireFeatureLevel(FeatureLevel.objectProfiles, at: runtime, in: context)
+            }
             let text = "bind\0\(name)\0\(Self.terms(of: wanted))\0\(request.replaces)"
             let written = try await ResourceTable(of: runtime, at: core).write(
                 request: text, idempotencyKey: idempotencyKey, call: &call
@@ -139,9 +143,10 @@ package struct BindingService: Sendable {
         guard request.keyFingerprint.isEmpty != request.principal.isEmpty else {
             throw KMSError(.invalidRequest, "a binding requires either a key or a principal, and not both")
         }
-        let binding = try KMIPBinding(
+        var binding = try KMIPBinding(
             tenant: TenantName(request.tenant), subject: request.keyFingerprint + request.principal,
             isReleasable: request.isReleasable, jurisdictions: request.jurisdictions, issuer: issuer)
+        binding.protectsPrivateKeys = request.protectsPrivateKeys
         guard !request.principal.isEmpty else {
             guard binding.isPinned else { throw KMSError(.invalidRequest, "a key's fingerprint begins with sha256:") }
             return binding
@@ -166,6 +171,7 @@ package struct BindingService: Sendable {
     private static func terms(of binding: KMIPBinding) -> String {
         let place = binding.jurisdictions.isEmpty ? "" : ", in \(binding.jurisdictions.joined(separator: " and "))"
         let release = binding.isReleasable ? "releasable" : "not releasable"
-        return "\(binding.subject), tenant \(binding.tenant), \(release)\(place)"
+        let protection = binding.protectsPrivateKeys ? ", protecting private keys" : ""
+        return "\(binding.subject), tenant \(binding.tenant), \(release)\(place)\(protection)"
     }
 }

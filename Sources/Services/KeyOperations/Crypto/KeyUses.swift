@@ -115,8 +115,9 @@ package final class KeyUses: Sendable {
             let kind = "\(key.algorithm.rawValue) with purpose \(key.purpose.rawValue)"
             throw KMSError(reason: .wrongPurpose, "\(call.action.rawValue) requires \(needed); \(key.name) is \(kind)")
         }
+        if let refusal = key.obstacleInAttributes(to: call.action, at: call.time) { throw call.refuse(refusal) }
         try core.throttle(tenant: key.tenant, key: key.name, now: now, call: &call)
-        return AdmittedKey(key: key, runtime: runtime, context: bound, now: now)
+        return AdmittedKey(key: key.settled(at: call.time), runtime: runtime, context: bound, now: now)
     }
 
     /// Programs before 0.3 refuse long names and values, so they could not decrypt what is bound to those.

@@ -24,6 +24,7 @@ package struct KeyWriter: Sendable {
         var attachments: [KeyAttachment] = []
         var object: ObjectRecord?
         var awaitsActivation = false
+        var replaced: ReplacedObject?
 
         /// What the idempotency key of the creation stands for.
         var request: String {
@@ -51,6 +52,7 @@ package struct KeyWriter: Sendable {
             command.attachments = attachments
             command.object = object
             command.awaitsActivation = awaitsActivation
+            command.replaced = replaced
             let fitsEntry = attachments.isEmpty || variableBytes + wrapped.bytes.count <= ResourceLimits.entryBytes
             guard fitsEntry else {
                 throw KMSError(

@@ -26,6 +26,10 @@ package struct ObjectTemplate: Sendable {
     package var attributes: [KeyAttribute]
     package var isActive: Bool
     package var release: Release
+    /// Each of these requires the right of the change that it causes.
+    package var dates = ObjectDates()
+    /// A Name that a client's library gives to all its objects. The object does without it if another has it.
+    package var defaultName: KeyAttribute?
 
     package init(
         usageMask: UsageMask, attributes: [KeyAttribute] = [], isActive: Bool = false, release: Release = .asBound
@@ -37,6 +41,23 @@ package struct ObjectTemplate: Sendable {
     }
 
     var part: ObjectRecord.Part { ObjectRecord.Part(usageMask: usageMask, attributes: attributes) }
+}
+
+/// What a protocol makes of an AES key for its Re-key.
+package struct ObjectReplacement: Sendable {
+    let bits: Int
+    let template: ObjectTemplate
+    /// The dates that follow from those of the replaced key. They require no right, and the template's override them.
+    let inheritedDates: ObjectDates
+    /// The attribute that the replaced key gets.
+    let link: KeyAttribute
+
+    package init(bits: Int, template: ObjectTemplate, inheritedDates: ObjectDates, link: KeyAttribute) {
+        self.bits = bits
+        self.template = template
+        self.inheritedDates = inheritedDates
+        self.link = link
+    }
 }
 
 /// The bytes of an object.
@@ -54,6 +75,8 @@ package struct ObjectQuery: Sendable {
     /// Whether the search goes on behind the page, in order to count all matches.
     let countsAll: Bool
     let matches: @Sendable (ManagedObject) -> Bool
+    /// Whether `matches` reads `isFresh`, for which the usage of each key is looked up.
+    package var readsFreshness = false
 
     package init(
         name: [UInt8]? = nil, offset: Int = 0, limit: Int = .max, countsAll: Bool = false,
@@ -84,8 +107,20 @@ package enum ObjectCipher: Sendable {
     case oaep(hash: String)
 }
 
+/// A cipher with its input. An object's stored attributes can decide both.
+package struct ObjectCipherInput: Sendable {
+    package let cipher: ObjectCipher
+    package let data: [UInt8]
+
+    package init(_ cipher: ObjectCipher, data: [UInt8]) {
+        self.cipher = cipher
+        self.data = data
+    }
+}
+
 /// A ciphertext, with its IV unless the caller has given that.
 package struct ObjectCiphertext: Sendable {
+    package let cipher: ObjectCipher
     package let bytes: [UInt8]
     package let drawnIV: [UInt8]?
 }

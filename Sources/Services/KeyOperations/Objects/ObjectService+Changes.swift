@@ -12,8 +12,8 @@ extension ObjectService {
         of id: String, for caller: ObjectCaller,
         _ change: (ManagedObject, inout [KeyAttribute]) throws(KMSError) -> Value
     ) async throws(KMSError) -> (object: ManagedObject, value: Value) {
-        try await serveChange(.tagKey, for: caller) { view, call in
-            let object = try presentObject(id, of: caller.tenant, in: view, call: &call)
+        try await serveChange(.tagKey, for: caller) { runtime, call in
+            let object = try presentObject(id, of: caller.tenant, in: runtime.view, call: &call)
             var attributes = object.attributes
             let value = try change(object, &attributes)
             let isPublicHalf = object.kind == .publicKey
@@ -33,38 +33,75 @@ extension ObjectService {
     package func activate(
         _ id: String, for caller: ObjectCaller, accepting check: (ManagedObject) throws(KMSError) -> Void = { _ in }
     ) async throws(KMSError) -> ManagedObject {
-        try await serveChange(.enableKey, for: caller) { view, call in
-            let object = try presentObject(id, of: caller.tenant, in: view, call: &call)
+        try await serveChange(.enableKey, for: caller) { runtime, call in
+            let object = try presentObject(id, of: caller.tenant, in: runtime.view, call: &call)
             try check(object)
             return try await write(.activate(object.key.name), to: object, expecting: 0, call: &call)
         }
     }
 
-    /// Deactivates the key, or marks it as compromised. `reason` goes into the audit record.
-    package func revoke(_ id: String, isCompromised: Bool, reason: String, for caller: ObjectCaller)
-        async throws(KMSError) -> ManagedObject
-    {
-        try await serveChange(isCompromised ? .compromiseKey : .deactivateKey, for: caller) { view, call in
-            let object = try presentObject(id, of: caller.tenant, in: view, call: &call)
+    /// Sets a date, with the right of the change that it causes. `check` lets the protocol refuse the call.
+    package func setDate(
+        _ kind: ObjectDates.Kind, to date: Int64, of id: String, for caller: ObjectCaller,
+        accepting check: (ManagedObject) throws(KMSError) -> Void = { _ in }
+    ) async throws(KMSError) -> ManagedObject {
+        try await serveChange(kind.action, for: caller) { runtime, call in
+            let object = try presentObject(id, of: caller.tenant, in: runtime.view, call: &call)
+            // A key that opens now would stop until the date.
+            if kind == .processStart, date > call.time, object.state == .active, object.dates.processStart == nil {
+                try authorizeAlso(.disableKey, on: object.key, call: &call)
+            }
+            try check(object)
+            try await core.requireFeatureLevel(FeatureLevel.objectProfiles, at: runtime, in: caller.context)
+            let command = ObjectCommand.setDate(object.key.name, kind, date)
+            return try await write(command, to: object, expecting: object.key.generation, call: &call)
+        }
+    }
+
+    /// Deactivates the key, or marks it as compromised. `reason` goes into the audit record. The key keeps `revocation`
+    /// if the feature level allows that, because an unfinished upgrade must not stand in the way.
+    package func revoke(
+        _ id: String, isCompromised: Bool, reason: String, keeping revocation: ObjectRevocation? = nil,
+        for caller: ObjectCaller
+    ) async throws(KMSError) -> ManagedObject {
+        try await serveChange(isCompromised ? .compromiseKey : .deactivateKey, for: caller) { runtime, call in
+            let object = try presentObject(id, of: caller.tenant, in: runtime.view, call: &call)
             let kept = AuditRecord.shortened(reason, to: Self.maximumReasonBytes)
             let notes: [AuditEffect] = reason.isEmpty ? [] : [.call(.reason(kept))]
-            return try await changeState(
-                of: object, isCompromised ? .compromise : .deactivate, notes: notes, call: &call)
+            guard let revocation, runtime.view.featureLevel >= FeatureLevel.objectProfiles else {
+                return try await changeState(
+                    of: object, isCompromised ? .compromise : .deactivate, notes: notes, call: &call)
+            }
+            call.record.effect = AuditEffect(notes)
+            let command = ObjectCommand.revoke(object.key.name, isCompromised: isCompromised, revocation)
+            let revoked = try await write(command, to: object, expecting: object.key.generation, call: &call)
+            core.materials.forget(object.key.id)
+            let changes = KeyEffect.VersionChanges(from: object.key, to: revoked.key)
+            core.amend(&call, effect: AuditEffect([.key(.versionsChanged(changes, atDeadline: false))] + notes))
+            return revoked
         }
     }
 
     /// Schedules the destruction of a key that is not active, with the default waiting period.
-    package func destroy(_ id: String, for caller: ObjectCaller) async throws(KMSError) -> ManagedObject {
-        try await serveChange(.scheduleDestruction, for: caller) { view, call in
+    package func destroy(_ id: String, protectingPrivateKeys: Bool = false, for caller: ObjectCaller)
+        async throws(KMSError) -> ManagedObject
+    {
+        try await serveChange(.scheduleDestruction, for: caller) { runtime, call in
             // Clients destroy both halves of a pair, and the first call has scheduled the whole key.
-            if let half = try find(id, of: caller.tenant, in: view, call: &call), half.link != nil,
+            if let half = try find(id, of: caller.tenant, in: runtime.view, call: &call), half.link != nil,
                 half.key.status(at: call.time) == .pendingDestruction
             {
                 try authorize(half, call: &call)
                 call.record.effect = .key(.versionsChanged(.each([]), atDeadline: false))
                 return half
             }
-            let object = try presentObject(id, of: caller.tenant, in: view, call: &call)
+            let object = try presentObject(id, of: caller.tenant, in: runtime.view, call: &call)
+            guard object.kind != .publicKey || !protectingPrivateKeys else {
+                throw call.deny(
+                    by: "binding",
+                    "that would destroy the private key too, which the caller's binding forbids: destroy the private "
+                        + "key if the pair is to go")
+            }
             guard object.state != .active else {
                 throw KMSError(reason: .stateForbidsChange(.active), "the key is active: revoke it first")
             }
@@ -74,16 +111,21 @@ extension ObjectService {
         }
     }
 
+    /// Requires a further right of a caller who has one on the key already.
+    func authorizeAlso(_ action: Action, on key: Key, call: inout Call) throws(KMSError) {
+        try core.authorizeAlso(AccessTarget(key), as: action, call: &call)
+    }
+
     /// Runs `attempt` on confirmed rows, and again as long as other writes to the key overtake it.
     private func serveChange<Value>(
-        _ action: Action, for caller: ObjectCaller, attempt: (KeyView, inout Call) async throws -> Value
+        _ action: Action, for caller: ObjectCaller, attempt: (PlacementRuntime, inout Call) async throws -> Value
     ) async throws(KMSError) -> Value {
         try await core.serve(action, in: caller.context) { call in
             let runtime = try await enter(for: caller, call: &call)
             try await core.quorumRead(of: runtime, in: caller.context)
             while true {
                 do {
-                    return try await attempt(runtime.view, &call)
+                    return try await attempt(runtime, &call)
                 } catch let error as KMSError where error.code == .generationConflict {
                     guard caller.context.deadline > .now else { throw error }
                     call.requireOwnRecord()

@@ -12,7 +12,7 @@ extension ObjectService {
     package func createKey(bits: Int, _ template: ObjectTemplate, for caller: ObjectCaller) async throws(KMSError)
         -> ManagedObject
     {
-        try await create(ObjectRecord(template.part), isActive: template.isActive, material: nil, for: caller) { call in
+        try await create(ObjectRecord(template.part), from: template, material: nil, for: caller) { call in
             try KeySpecification(
                 Self.rawAlgorithm(bits: bits), isReleasable: Self.isReleasable(template, for: caller, call: &call))
         }
@@ -23,7 +23,13 @@ extension ObjectService {
         bits: Int, private main: ObjectTemplate, public half: ObjectTemplate, for caller: ObjectCaller
     ) async throws(KMSError) -> ManagedObject {
         let record = ObjectRecord(main.part, publicHalf: half.part)
-        return try await create(record, isActive: main.isActive || half.isActive, material: nil, for: caller) { call in
+        var shared = main
+        shared.isActive = main.isActive || half.isActive
+        for (kind, date) in half.dates.all where main.dates[kind] == nil { shared.dates[kind] = date }
+        return try await create(record, from: shared, material: nil, for: caller) { call in
+            guard half.dates.all.allSatisfy({ shared.dates[$0.kind] == $0.date }) else {
+                throw KMSError(.invalidRequest, "the halves of a pair share their dates: give both the same ones")
+            }
             guard main.release != .required else { throw call.deny(by: "custody", Self.privateKeyStays) }
             guard let algorithm = Algorithm.allCases.first(where: { $0.rsaBits == bits }) else {
                 throw KMSError(.invalidRequest, "an RSA key has 2048, 3072 or 4096 bits")
@@ -42,7 +48,7 @@ extension ObjectService {
         async throws(KMSError) -> ManagedObject
     {
         let record = ObjectRecord(template.part)
-        return try await create(record, isActive: template.isActive, material: material, for: caller) { call in
+        return try await create(record, from: template, material: material, for: caller) { call in
             try KeySpecification(
                 Self.rawAlgorithm(bits: material.count * 8), isImported: true,
                 isReleasable: Self.isReleasable(template, for: caller, call: &call))
@@ -54,7 +60,7 @@ extension ObjectService {
         _ material: SharedSecret, format: SecretFormat, _ template: ObjectTemplate, for caller: ObjectCaller
     ) async throws(KMSError) -> ManagedObject {
         let record = ObjectRecord(template.part, secretFormat: format)
-        return try await create(record, isActive: template.isActive, material: material, for: caller) { call in
+        return try await create(record, from: template, material: material, for: caller) { call in
             guard try Self.isReleasable(template, for: caller, call: &call) else {
                 throw call.deny(
                     by: "custody",
@@ -69,40 +75,69 @@ extension ObjectService {
 
     /// `specify` runs after the authorization, so that its refusals are in the call's record.
     private func create(
-        _ record: ObjectRecord, isActive: Bool, material given: SharedSecret?, for caller: ObjectCaller,
+        _ parts: ObjectRecord, from template: ObjectTemplate, material given: SharedSecret?, for caller: ObjectCaller,
         specify: (inout Call) throws -> KeySpecification
     ) async throws(KMSError) -> ManagedObject {
         try await uses.serve([given == nil ? .createKey : .importKey], in: caller.context) { calls in
             let runtime = try await enter(for: caller, call: &calls[0])
-            let writer = KeyWriter(core: core)
-            let id = try writer.newKeyID().asRandomUUID
-            let name = try KeyName(placement: caller.placement, tenant: caller.tenant, key: "kmip-\(id)")
+            let (id, name) = try newIdentity(for: caller)
             calls[0].record.describe(name)
             if let given {
                 calls[0].record.effect = .key(.receivedInTheClear)
                 calls[0].record.bytesIn = UInt64(given.count)
             }
-            try core.authorize(AccessTarget(name, tags: []), call: &calls[0])
-            try await core.requireFeatureLevel(FeatureLevel.managedObjects, at: runtime, in: caller.context)
+            let target = AccessTarget(name, tags: [])
+            try core.authorize(target, call: &calls[0])
+            try authorize(template.dates, on: target, call: &calls[0])
+            var record = parts
+            record.dates = template.dates
+            try await core.requireFeatureLevel(record.featureLevel, at: runtime, in: caller.context)
             let specification = try specify(&calls[0])
             try record.check(for: specification)
-            let key = KeyWriter.NewKey(
-                name: name, specification: specification, tags: [], id: id, object: record, awaitsActivation: !isActive)
+            var key = KeyWriter.NewKey(
+                name: name, specification: specification, tags: [], id: id, object: record,
+                awaitsActivation: !template.isActive)
             let material =
                 if let given { given } else { try await KeyMaterial.generate(specification.algorithm, for: name) }
-            let written = try await writer.create(key, of: material, at: runtime, idempotencyKey: [], call: &calls[0])
-            return try written.value.managedObject(isPublicHalf: false)
+            do {
+                return try await write(key, of: material, at: runtime, call: &calls[0])
+            } catch let error as KMSError where error.code == .alreadyExists {
+                guard let defaultName = template.defaultName else { throw error }
+                key.object?.main.attributes.removeAll { $0 == defaultName }
+                calls[0].requireOwnRecord()
+                return try await write(key, of: material, at: runtime, call: &calls[0])
+            }
         }
     }
 
-    private static func rawAlgorithm(bits: Int) throws(KMSError) -> Algorithm {
+    /// Draws the id of a new object, from which its key's name follows.
+    func newIdentity(for caller: ObjectCaller) throws(KMSError) -> (id: KeyID, name: KeyName) {
+        let id = try KeyWriter(core: core).newKeyID().asRandomUUID
+        return (id, try KeyName(placement: caller.placement, tenant: caller.tenant, key: "kmip-\(id)"))
+    }
+
+    /// Requires the rights of the changes that the dates of a new object will cause.
+    func authorize(_ dates: ObjectDates, on target: AccessTarget, call: inout Call) throws(KMSError) {
+        for (kind, _) in dates.all { try core.authorizeAlso(target, as: kind.action, call: &call) }
+    }
+
+    /// Stores a new key, and returns its main object.
+    func write(_ key: KeyWriter.NewKey, of material: SharedSecret, at runtime: PlacementRuntime, call: inout Call)
+        async throws(KMSError) -> ManagedObject
+    {
+        let written = try await KeyWriter(core: core).create(
+            key, of: material, at: runtime, idempotencyKey: [], call: &call)
+        return try written.value.managedObject(isPublicHalf: false)
+    }
+
+    static func rawAlgorithm(bits: Int) throws(KMSError) -> Algorithm {
         guard let algorithm = rawAlgorithms.first(where: { $0.rawAESBits == bits }) else {
             throw KMSError(.invalidRequest, "an AES key has 128, 192 or 256 bits")
         }
         return algorithm
     }
 
-    private static func isReleasable(
+    static func isReleasable(
         _ template: ObjectTemplate, for caller: ObjectCaller, call: inout Call
     ) throws(KMSError) -> Bool {
         guard template.release != .required || caller.receivesMaterial else {

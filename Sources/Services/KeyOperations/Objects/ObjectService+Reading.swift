@@ -26,13 +26,16 @@ extension ObjectService {
         }
     }
 
-    /// The object as this replica has it. A secret has no digest.
-    package func describe(_ id: String, withDigest: Bool = false, for caller: ObjectCaller) async throws(KMSError)
-        -> ManagedObject
-    {
+    /// The object as this replica has it. A secret has no digest. `obstacle` says what the protocol has against the
+    /// object at a time. It refuses the call if it remains after a quorum has confirmed this replica.
+    package func describe(
+        _ id: String, withDigest: Bool = false, for caller: ObjectCaller,
+        unless obstacle: (ManagedObject, _ now: Int64) -> KMSError? = { _, _ in nil }
+    ) async throws(KMSError) -> ManagedObject {
         try await core.serve(.describeKey, in: caller.context) { call in
-            let (runtime, found) = try await admit(to: id, for: caller, call: &call)
+            let (runtime, found) = try await admit(to: id, for: caller, call: &call) { obstacle($0, $1.time) }
             var object = found
+            object.isFresh = isFresh(object, in: runtime.view)
             if withDigest, showsDigest(of: object, to: caller, call: call) {
                 object.digest = try await digest(of: object, at: runtime)
             }
@@ -67,10 +70,13 @@ extension ObjectService {
     ) async throws(KMSError) -> LocatedObjects {
         let view = runtime.view
         let visibility = core.access.visibility(of: runtime, by: .listKeys, in: caller.context)
+        let now = core.wallClock()
         var found = LocatedObjects()
         func add(_ entry: KeyEntry) {
             guard entry.key.isPresentObject, visibility.shows(entry.target) else { return }
-            for object in ManagedObject.all(of: entry.key) where query.accepts(object) {
+            for var object in ManagedObject.all(of: entry.key.settled(at: now)) {
+                if query.readsFreshness { object.isFresh = isFresh(object, in: view) }
+                guard query.accepts(object) else { continue }
                 if found.total >= query.offset, found.ids.count < query.limit { found.ids.append(object.id) }
                 found.total += 1
             }
@@ -89,6 +95,15 @@ extension ObjectService {
             await Task.yield()
         }
         return found
+    }
+
+    /// Nil for a public key, because nothing records who has fetched that. Other holders report their releases later.
+    private func isFresh(_ object: ManagedObject, in view: KeyView) -> Bool? {
+        guard object.kind != .publicKey else { return nil }
+        guard object.key.isReleasable else { return true }
+        // A release leaves the tracker after it has reached the view, so this order misses none.
+        let unreported = core.usage.peek(object.key.id, in: object.key.placement)?.lastReleases ?? [:]
+        return unreported.isEmpty && view.usage(of: object.key.id)?.releases.isEmpty ?? true
     }
 
     private static func requireReleasable(

@@ -9,22 +9,25 @@ extension ObjectService {
     /// More bytes than these would hold up other calls, so they go to the worker pool.
     private static let maximumInlineBytes = 16 << 10
 
-    /// RSA-OAEP accepts the id of either half.
-    package func encrypt(_ plaintext: [UInt8], with id: String, _ cipher: ObjectCipher, for caller: ObjectCaller)
-        async throws(KMSError) -> (object: ManagedObject, ciphertext: ObjectCiphertext)
-    {
-        try await uses.serve([cipher.aes == nil ? .asymmetricEncrypt : .encrypt], in: caller.context) { calls in
+    /// `input` is asked after the authorization. `named` is the cipher if the request itself has one, and decides the
+    /// right that a refusal names. RSA-OAEP accepts the id of either half.
+    package func encrypt(
+        with id: String, naming named: ObjectCipher? = nil, for caller: ObjectCaller,
+        input: (ManagedObject) throws(KMSError) -> ObjectCipherInput
+    ) async throws(KMSError) -> (object: ManagedObject, ciphertext: ObjectCiphertext) {
+        try await uses.serve([named?.isRSA == true ? .asymmetricEncrypt : .encrypt], in: caller.context) { calls in
             let (admitted, object) = try await admit(to: id, for: caller, to: .protect, call: &calls[0]) {
                 object, call in
+                let cipher = try input(object).cipher
                 // Whoever chooses the IV of GCM gets the key stream of any message.
                 if cipher.aes?.iv != nil {
                     try core.authorizeAlso(
                         AccessTarget(object.key), as: .decrypt, call: &call)
                 }
                 try cipher.requireFit(of: object.key)
-                try Self.require(
-                    .encrypt, in: object.key.object?.publicHalf?.usageMask ?? object.usageMask, call: &call)
             }
+            let request = try input(object)
+            let (cipher, plaintext) = (request.cipher, request.data)
             var drawnIV: [UInt8]?
             if let aes = cipher.aes, aes.iv == nil { drawnIV = try core.randomBytes(aes.mode.ivSize) }
             let iv = cipher.aes?.iv ?? drawnIV ?? []
@@ -33,21 +36,24 @@ extension ObjectService {
                 try cipher.aes?.mode.encrypt(plaintext, key: $1, iv: iv)
                     ?? $0.privateKey($1).publicKey().encrypt(SharedSecret(copying: plaintext), hash: hash)
             }
-            return (object, ObjectCiphertext(bytes: bytes, drawnIV: drawnIV))
+            return (object, ObjectCiphertext(cipher: cipher, bytes: bytes, drawnIV: drawnIV))
         }
     }
 
     /// Every fault of the ciphertext, its tag or its IV gives the same error.
-    package func decrypt(_ ciphertext: [UInt8], with id: String, _ cipher: ObjectCipher, for caller: ObjectCaller)
-        async throws(KMSError) -> (object: ManagedObject, plaintext: [UInt8])
-    {
-        try await uses.serve([cipher.aes == nil ? .asymmetricDecrypt : .decrypt], in: caller.context) { calls in
+    package func decrypt(
+        with id: String, naming named: ObjectCipher? = nil, for caller: ObjectCaller,
+        input: (ManagedObject) throws(KMSError) -> ObjectCipherInput
+    ) async throws(KMSError) -> (object: ManagedObject, plaintext: [UInt8]) {
+        try await uses.serve([named?.isRSA == true ? .asymmetricDecrypt : .decrypt], in: caller.context) { calls in
             let (admitted, object) = try await admit(to: id, for: caller, to: .process, call: &calls[0]) {
                 object, call in
-                try cipher.requireFit(of: object.key)
-                try Self.require(.decrypt, in: object.kind == .publicKey ? [] : object.usageMask, call: &call)
+                try input(object).cipher.requireFit(of: object.key)
+                try Self.requirePrivateHalf(object, call: &call)
             }
-            if let (mode, iv) = cipher.aes {
+            let request = try input(object)
+            let ciphertext = request.data
+            if let (mode, iv) = request.cipher.aes {
                 let plaintext = try await compute(
                     with: admitted, to: .process, bytes: ciphertext.count, call: &calls[0]
                 ) {
@@ -56,7 +62,7 @@ extension ObjectService {
                 return (object, plaintext)
             }
             // An operator can rotate a pair like any RSA key.
-            let hash = try cipher.oaepHash()
+            let hash = try request.cipher.oaepHash()
             let reference = KeyReference(object.key.name.description)
             let opened = try await uses.firstMatch(reference, of: admitted, bytes: ciphertext.count, call: &calls[0]) {
                 try $0.privateKey($1).decrypt(ciphertext, hash: hash)
@@ -67,17 +73,19 @@ extension ObjectService {
     }
 
     /// Signs with the private half of a pair.
-    package func sign(_ request: SignatureRequest, with id: String, for caller: ObjectCaller) async throws(KMSError)
-        -> (object: ManagedObject, signature: [UInt8])
-    {
+    package func sign(
+        with id: String, for caller: ObjectCaller, input: (ManagedObject) throws(KMSError) -> SignatureRequest
+    ) async throws(KMSError) -> (object: ManagedObject, signature: [UInt8]) {
         try await uses.serve([.sign], in: caller.context) { calls in
             let (admitted, object) = try await admit(to: id, for: caller, to: .protect, call: &calls[0]) {
                 object, call in
-                try Self.require(.sign, in: object.kind == .publicKey ? [] : object.usageMask, call: &call)
-                guard object.key.purpose == .signVerify else {
+                try Self.requirePrivateHalf(object, call: &call)
+                // A key whose mask lacks Sign is refused for that.
+                guard object.key.purpose == .signVerify || !object.usageMask.contains(.sign) else {
                     throw KMSError(reason: .wrongPurpose, "only the private half of a key pair can sign")
                 }
             }
+            let request = try input(object)
             let size = request.input.bytes.count
             let signature = try await compute(with: admitted, to: .protect, bytes: size, call: &calls[0]) {
                 try $0.privateKey($1).sign(request.input)
@@ -86,13 +94,18 @@ extension ObjectService {
         }
     }
 
-    /// Adds the checks of a use: `check`, the key's state and the rate limits.
+    /// Adds the checks of a use: `check`, the key's attributes and state, and the rate limits.
     private func admit(
         to id: String, for caller: ObjectCaller, to use: KeyUse, call: inout Call,
         check: (ManagedObject, inout Call) throws -> Void
     ) async throws -> (admitted: AdmittedKey, object: ManagedObject) {
         let (runtime, object) = try await admit(to: id, for: caller, call: &call) { object, call -> KMSError? in
             try check(object, &call)
+            if let obstacle = object.key.obstacleInAttributes(to: call.action, at: call.time) {
+                // A mask never changes, but another holder may know of another date.
+                guard obstacle.reason != .usageMaskForbids else { throw call.refuse(obstacle) }
+                return KMSError(obstacle)
+            }
             let obstacle = object.key.obstacle(to: use, version: object.key.primary, at: call.time)
             return obstacle.map { KMSError($0, to: use == .protect ? "protect data" : "open data") }
         }
@@ -120,14 +133,15 @@ extension ObjectService {
         return call.output(output).bytes
     }
 
-    private static func require(_ use: UsageMask, in mask: UsageMask, call: inout Call) throws(KMSError) {
-        guard mask.contains(use) else {
-            throw call.deny(by: "usage mask", "the object's usage mask does not allow this")
-        }
+    private static func requirePrivateHalf(_ object: ManagedObject, call: inout Call) throws(KMSError) {
+        guard object.kind == .publicKey else { return }
+        throw call.deny(by: "usage mask", "a public key neither decrypts nor signs: name the private key")
     }
 }
 
 extension ObjectCipher {
+    fileprivate var isRSA: Bool { aes == nil }
+
     /// Nil for RSA.
     fileprivate var aes: (mode: StandardAES, iv: [UInt8]?)? {
         switch self {

@@ -64,12 +64,12 @@ package struct ObjectService: Sendable {
         guard let key = (view.key(id) ?? view.key(id.otherHalf))?.key, key.tenant == tenant else { return nil }
         call.record.describe(key.name)
         call.record.keyID = key.id.bytes
-        return ManagedObject(key, isPublicHalf: key.id != id)
+        return ManagedObject(key.settled(at: call.time), isPublicHalf: key.id != id)
     }
 
-    /// Only the object tells whether a Get is a release.
+    /// Authorizes the action that the call is for this kind of object.
     func authorize(_ object: ManagedObject, call: inout Call) throws(KMSError) {
-        let action = call.action == .releaseKey && object.kind == .publicKey ? .getPublicKey : call.action
+        let action = object.action(for: call.action)
         call.record.action = action.rawValue
         let target = AccessTarget(object.key)
         try core.authorize(target, as: action, concealedBy: denial(within: target, call: call), call: &call)
@@ -95,7 +95,24 @@ extension KMSError {
     }
 }
 
+extension ManagedObject {
+    /// Only the object tells whether a Get is a release, and whether a cipher is RSA.
+    fileprivate func action(for asked: Action) -> Action {
+        switch asked {
+        case .releaseKey where kind == .publicKey: .getPublicKey
+        case .encrypt where link != nil: .asymmetricEncrypt
+        case .decrypt where link != nil: .asymmetricDecrypt
+        default: asked
+        }
+    }
+}
+
 extension Call {
+    /// The error for what the attributes of an object forbid. The record names a usage mask as the denying rule.
+    mutating func refuse(_ obstacle: Refusal) -> KMSError {
+        obstacle.reason == .usageMaskForbids ? deny(by: "usage mask", obstacle.message) : KMSError(obstacle)
+    }
+
     /// Denies a call that policies allow. `rule` names the reason in the record.
     mutating func deny(by rule: String, _ message: String) -> KMSError {
         record.decision = .deny

@@ -49,7 +49,7 @@ package struct RotationService: Sendable {
         to key: Key, expected: UInt64, cause: RotationCause, at runtime: PlacementRuntime, idempotencyKey: [UInt8],
         call: inout Call
     ) async throws(KMSError) -> Written<Key> {
-        try key.checkRotatable()
+        try key.checkRotatable(at: call.time)
         let wrapGuard = runtime.view.wrapGuard
         let recordedCause = runtime.view.featureLevel >= cause.featureLevel ? cause : .request
         let material = try await KeyMaterial.generate(key.algorithm, for: key.name, settings: key.transit)

@@ -19,6 +19,7 @@ extension KeyCommand.Body {
         case .object(.activate): return [.key(.activated)]
         case .object(.setAttributes(_, let isPublicHalf, let attributes)):
             return [.key(.attributes(attributes.map(\.entry), ofPublicHalf: isPublicHalf))]
+        case .object(.setDate(_, let kind, let date)): return [.key(.date(kind, at: date))]
         case .importVersion(let version): return version.expiresAt.map { [.key(.expires(at: $0))] } ?? []
         case .lifecycle(.changeState(_, _, .scheduleDestruction(let wait, _))):
             let (days, rest) = wait.quotientAndRemainder(dividingBy: Milliseconds.day)
@@ -43,8 +44,10 @@ extension KeyCommand.Body {
 
     /// Whether the effect of the command's record can end with the caller's own words.
     var mayHaveReason: Bool {
-        guard case .lifecycle = self else { return false }
-        return true
+        switch self {
+        case .lifecycle, .object(.revoke): true
+        default: false
+        }
     }
 
     private static func fingerprint(of publicKey: [UInt8], heldBy principal: String) -> AuditEffect {
@@ -86,6 +89,8 @@ extension KeyCommand.Body {
         key.awaitsActivation = creation.awaitsActivation
         key.expiresAt = creation.expiresAt
         var notes = [KeyEffect.created(key)]
+        if let replaced = creation.replaced { notes.append(.replaces(replaced.name.description)) }
+        for (kind, date) in creation.object?.dates.all ?? [] { notes.append(.date(kind, at: date)) }
         if !creation.tags.isEmpty { notes.append(.tags(creation.tags.map(\.entry))) }
         if let attributes = creation.object?.allAttributes, !attributes.isEmpty {
             notes.append(.attributes(attributes.map(\.entry), ofPublicHalf: false))

@@ -55,7 +55,7 @@ extension TransitService {
             let (runtime, key) = try await admit(to: name, reading: .quorum, absence: "key not found", call: &call)
             let number = KeyVersionNumber(UInt32(key.versions.count) + 1)
             call.record.keyVersion = number.rawValue
-            try key.checkRotatable()
+            try key.checkRotatable(at: call.time)
             let material = try await KeyMaterial.generate(key.algorithm, for: key.name, settings: key.transit)
             let added = try await write(
                 [NewVersion(number, secret: material)], of: key.id, named: key.name, request: "rotate\0\(name.key)",

@@ -40,9 +40,17 @@ enum ObjectDecoders {
         secret.specification = KeySpecification(.secret, isImported: true, isReleasable: true)
         secret.object?.secretFormat = SecretFormat(type: 1, keyFormat: 2)
         let attributes = [KeyAttribute(objectName: "k1"), KeyAttribute(name: "x-a", index: 1, type: 8, value: [1])]
+        var opaque = secret
+        opaque.object?.secretFormat = SecretFormat(.opaqueObject, type: 1 << 31, keyFormat: 2)
+        var replacement = try creation(5, of: .rawAES256)
+        replacement.object?.dates.protectStop = 5_000
+        replacement.replaced = ReplacedObject(raw.name, generation: 1, link: attributes[1])
+        let revocation = ObjectRevocation(code: 2, message: "lost", occurredAt: 1_000)
         let bodies: [KeyCommand.Body] = [
             .createKey(raw), .createKey(pair), .createKey(secret), .object(.activate(raw.name)),
-            .object(.setAttributes(pair.name, isPublicHalf: true, attributes)),
+            .object(.setAttributes(pair.name, isPublicHalf: true, attributes)), .createKey(opaque),
+            .createKey(replacement), .object(.setDate(pair.name, .deactivation, 3_000)),
+            .object(.revoke(raw.name, isCompromised: true, revocation)),
         ]
         return bodies.map { KeyCommand($0, header: CommandHeader(proposedAt: 2_000, principal: "p")) }
     }

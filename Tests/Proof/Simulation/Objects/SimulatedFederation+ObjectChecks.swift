@@ -13,7 +13,9 @@ struct ObjectHistory {
 
 /// I58: a Name leads to one object of a tenant, and the indexes show exactly the objects that are not destroyed.
 /// I59: a key keeps its specification, masks and place in the order, and a raw key never gets a second version.
-/// I60: a key that was made pre-active serves nothing, and is not active, before a client has activated it.
+/// A replacement is no more releasable than its predecessor.
+/// I60: a key that was made pre-active serves nothing, and is not active, before a client has activated it or its
+/// Activation Date has come. No key serves what another of its dates forbids.
 extension SimulatedFederation {
     func followObjects(entryAt index: LogIndex, of known: GroupHistory) {
         guard case .key(let outcome) = known.outcomes[index],
@@ -25,8 +27,21 @@ extension SimulatedFederation {
         }
         guard let key = outcome.key, let record = key.object else { return }
         let before = known.wraps.objects.latest.updateValue(key, forKey: key.id)
+        if let date = record.dates.activation, key.versions[0].activatedAt == date {
+            // The group's clock can be up to a minute ahead of the proposer's.
+            let hasCome = date <= command.header.proposedAt + Milliseconds.minute
+            let isNew = known.wraps.objects.activated.insert(key.id).inserted
+            checker.require(hasCome || !isNew, "I60", "\(key.name) is active before its date")
+            events.note(.objectActivatedByDate)
+        }
         switch command.body {
         case .createKey(let creation):
+            if let replaced = creation.replaced {
+                events.note(.objectReplaced)
+                let old = known.wraps.objects.creations.values.first { $0.name == replaced.name }
+                let mayLeave = old?.specification.isReleasable == true
+                checker.require(mayLeave || !key.isReleasable, "I59", "\(key.name) leaves, unlike its predecessor")
+            }
             known.wraps.objects.creations[key.id] = creation
             known.wraps.objects.creations[key.id]?.object?.ordinal = record.ordinal
             if !creation.awaitsActivation { known.wraps.objects.activated.insert(key.id) }
@@ -46,7 +61,10 @@ extension SimulatedFederation {
     /// `keys` are all keys of the newest rows.
     func checkObjects(among keys: [Key], in wraps: WrapHistory) {
         let objects = keys.filter { wraps.objects.creations[$0.id] != nil }
-        for key in objects { checkFixedParts(of: key, in: wraps.objects) }
+        for key in objects {
+            checkFixedParts(of: key, in: wraps.objects)
+            checkDates(of: key)
+        }
         for tenant in Set(objects.map(\.tenant)).sorted() {
             let present = objects.filter {
                 $0.tenant == tenant && !$0.versions[0].state.isEnding && $0.versions[0].state != .suspended
@@ -69,6 +87,23 @@ extension SimulatedFederation {
         checker.require(version.state != .active, "I60", "\(key.name) is active, and nobody has activated it")
         let isUsable = KeyUse.allCases.contains { key.permits($0, version: .first) }
         checker.require(version.state != .awaitingActivation || !isUsable, "I60", "pre-active \(key.name) can be used")
+    }
+
+    private func checkDates(of key: Key) {
+        func serves(_ action: Action, _ use: KeyUse, at date: Int64) -> Bool {
+            key.obstacleInAttributes(to: action, at: date) == nil
+                && key.obstacle(to: use, version: .first, at: date) == nil
+        }
+        for (kind, date) in key.object?.dates.all ?? [] {
+            let isBroken =
+                switch kind {
+                case .activation:
+                    key.versions[0].state == .awaitingActivation && serves(.encrypt, .protect, at: date - 1)
+                case .processStart: serves(.verify, .process, at: date - 1)
+                case .protectStop, .deactivation: serves(.encrypt, .protect, at: date)
+                }
+            checker.require(!isBroken, "I60", "\(key.name) serves against its \(kind.rawValue)")
+        }
     }
 
     private func checkIndexes(of tenant: TenantName, present: [Key], in view: KeyView) {

@@ -26,7 +26,12 @@ extension SimulatedFederation {
             if let body = objectCreation(of: tenant, in: placement, by: wrapper) { request(body, of: group, at: node) }
             return
         }
-        guard let body = nextChange(ofObject: keys[place], by: wrapper) else { return }
+        let usesProfiles = wrapper.view.featureLevel >= FeatureLevel.objectProfiles && random.draw(below: 3) == 0
+        let change =
+            usesProfiles
+            ? changeOfProfiles(to: keys[place], at: node.clock.date(now), by: wrapper)
+            : nextChange(ofObject: keys[place], by: wrapper)
+        guard let body = change else { return }
         // The service reads the attributes, and names the generation that it has read.
         let generation: UInt64 = if case .object(.setAttributes) = body { keys[place].generation } else { 0 }
         request(body, generation: generation, of: group, at: node)
@@ -71,6 +76,28 @@ extension SimulatedFederation {
         default:
             let wait = Int64(1 + random.draw(below: 20)) * Milliseconds.minute
             return changeState(.scheduleDestruction(wait: wait, evenIfUsed: true))
+        }
+    }
+
+    /// Sets a date that comes within the run, revokes with a reason, or re-keys.
+    private func changeOfProfiles(to key: Key, at date: Int64, by wrapper: SymbolicWrapper) -> KeyCommand.Body? {
+        switch random.draw(below: 6) {
+        case 0: return .object(.revoke(key.name, isCompromised: random.draw(below: 2) == 0, ObjectRevocation(code: 1)))
+        case 1...3:
+            let kind = ObjectDates.Kind.allCases[random.draw(below: ObjectDates.Kind.allCases.count)]
+            return .object(.setDate(key.name, kind, date + Int64(random.draw(below: 2000))))
+        default:
+            guard key.algorithm == .rawAES256, let record = key.object,
+                case .createKey(var creation)? = objectCreation(of: key.tenant, in: key.placement, by: wrapper)
+            else { return nil }
+            // Some replacements ask to be more releasable than their predecessors.
+            creation.specification = KeySpecification(.rawAES256, isReleasable: random.draw(below: 3) == 0)
+            creation.tags = key.tags
+            creation.object = ObjectRecord(record.main)
+            creation.object?.dates = record.dates
+            let link = KeyAttribute(name: "Link", type: 8, value: creation.id.bytes)
+            creation.replaced = ReplacedObject(key.name, generation: key.generation, link: link)
+            return .createKey(creation)
         }
     }
 

@@ -137,6 +137,7 @@ package enum RareEvent: Int, Hashable, Sendable, CaseIterable {
     case versionsFromVault, keyTrimmed, keyDeleted, nameReturned, nameNotReturned, formerKeyMeant
     case halfMovedKeyNotRotated
     case objectActivated, objectNameRefused, objectNameDropped, rawKeyNotRotated, objectRestored
+    case objectReplaced, objectActivatedByDate
     case neededVersionRefused, clusterOverridden, destructionHeld
     case resourceConflict, resourcePartStored, uploadAbandoned, resourceExpired, dataKeyRewrapped, dataKeyErased
     case resourceWriteRepeated, resourcesRestored, resourceDeletionRedone

@@ -185,6 +185,11 @@ extension PinnedEffects {
         Pin(
             "tagKey", "attributes [x-Vendor] of the public half",
             .key(.attributes([EffectEntry("x-Vendor")], ofPublicHalf: true))),
+        Pin("enableKey", "Activation Date 1970-01-01T00:00:01.000Z", .key(.date(.activation, at: 1000))),
+        Pin("enableKey", "Process Start Date 1970-01-01T00:00:01.000Z", .key(.date(.processStart, at: 1000))),
+        Pin("deactivateKey", "Protect Stop Date 1970-01-01T00:00:01.000Z", .key(.date(.protectStop, at: 1000))),
+        Pin("deactivateKey", "Deactivation Date 1970-01-01T00:00:01.000Z", .key(.date(.deactivation, at: 1000))),
+        Pin("createKey", "replaces the key eu/acme/disks", .key(.replaces("eu/acme/disks"))),
         Pin("tagKey", "alias current", .key(.alias("current"))),
         Pin("tagKey", "alias current moved to another key", .key(.aliasMovedAway("current"))),
     ]

@@ -389,6 +389,12 @@ enum PinnedRefusals {
         2537 objectDoesNotFitKey(name) invalidRequest
         2538 statePreActive() invalidKeyState
         2539 nothingToActivate() invalidKeyState
+        2540 objectDateFixed(name) invalidKeyState
+        2541 objectDateOutOfRange() invalidRequest
+        2542 replacementDoesNotFit(key) invalidRequest
+        2543 usageMaskForbids(name) permissionDenied
+        2544 protectionStopped() invalidKeyState
+        2545 processingNotStarted() invalidKeyState
         2549 partnerUnknown() invalidRequest
         2550 partnerTakesNoKeys(name) invalidRequest
         2551 partnerOutsidePlacement(name,name,placement) sovereigntyViolation

@@ -75,7 +75,7 @@ struct SimulatedFederationTests {
         ([.objects, .resources, .turnover, .partitions], [.labelRefused, .labelDisplaced]),
         (
             [.objects, .resources, .turnover, .crashes, .shortLogs],
-            [.objectActivated, .objectNameRefused, .objectNameDropped, .rawKeyNotRotated]
+            [.objectActivated, .objectNameRefused, .objectNameDropped, .rawKeyNotRotated, .objectReplaced]
         ),
         (
             [.clusterRecords, .resources, .turnover, .crashes],

@@ -53,6 +53,9 @@ package enum KeyEffect: Hashable, Sendable {
     case tagsSet([EffectEntry])
     case tagsRemoved([String])
     case attributes([EffectEntry], ofPublicHalf: Bool)
+    case date(ObjectDates.Kind, at: Int64)
+    /// The key that a KMIP client has re-keyed.
+    case replaces(String)
     case alias(String)
     case aliasMovedAway(String)
 }
@@ -103,12 +106,18 @@ extension KeyEffect: EffectArea {
         case .tagsRemoved(let names): "removed \(EffectText.list(names.map { EffectEntry($0) }))"
         case .attributes(let attributes, let ofPublicHalf):
             "attributes \(EffectText.list(attributes))\(ofPublicHalf ? " of the public half" : "")"
+        case .date(let kind, let time): "\(kind.rawValue) \(EffectText.date(time))"
+        case .replaces(let name): "replaces the key \(name)"
         case .alias(let name): "alias \(name)"
         case .aliasMovedAway(let name): "alias \(name) moved to another key"
         }
     }
 
-    static let forms: [Form] = fixed(withoutValues) + ofVersions + ofStates + ofSettings
+    static let forms: [Form] = fixed(withoutValues) + ofVersions + ofStates + ofSettings + ofDates
+
+    private static let ofDates: [Form] = ObjectDates.Kind.allCases.map { kind in
+        Form("\(kind.rawValue) *") { .date(kind, at: $0.time(0)) }
+    }
 
     private static let withoutValues: [Self] = [
         .createdForEncryption, .existsAlready, .receivedInTheClear, .settingsFromVault, .versionAdded,
@@ -157,6 +166,7 @@ extension KeyEffect: EffectArea {
         Form("set tags [~]") { .tagsSet($0.entries(0)) },
         Form("removed [~]") { .tagsRemoved($0.entries(0).map(\.name)) },
         Form("attributes [~]*") { .attributes($0.entries(0), ofPublicHalf: !$0[1].isEmpty) },
+        Form("replaces the key %") { .replaces($0[0]) },
         Form("alias %") { .alias($0[0]) },
         Form("alias % moved to another key") { .aliasMovedAway($0[0]) },
     ]
