@@ -17,7 +17,7 @@ enum HistoryDecoders {
                 DirectoryRemnant(trail: trail, revocations: [revocation], writes: [LostWrite(at: place, warning: "w")])
             ]
         },
-        command, chunk, manifest, changeMark,
+        command, chunk, manifest, changeMark, revokedName, revocationRedo,
     ]
 
     static let trail = Trail(
@@ -130,6 +130,35 @@ enum HistoryDecoders {
         }
         return table
     }
+
+    // MARK: Revoked names
+
+    private static let user = "spiffe://d/tenant/acme/user/ann"
+
+    private static let revokedName = FuzzedDecoder(
+        "revoked-name", from: "a table", isCanonical: true,
+        seeds: { [Revocation(subject: user, reason: "left", revokedAt: 5).body] },
+        decode: { Revocation(stored: Resource(Revocation.id(of: user), body: $0)) }, encode: { $0.body })
+
+    /// The redo of a revocation or of its end, which goes from an export through the log into a row.
+    private static let revocationRedo = FuzzedDecoder(
+        "revocation-redo", from: "an export", shape: .text, isCanonical: true,
+        seeds: { ["revoke-name \(user) 5", "lift \(user)"].map { Array($0.utf8) } },
+        decode: { String(validating: $0, as: UTF8.self).flatMap(Redo.init(text:)) }, encode: { Array($0.text.utf8) },
+        and: { redo in
+            let steps = redo.steps.filter { $0.change.featureLevel == FeatureLevel.revokedNames }
+            let sent = KeyCommand(
+                .backup(.history(.redo([LostWrite(at: nil, steps: steps)]))),
+                header: CommandHeader(proposedAt: 2_000, principal: "p"))
+            var table = try merging.get()
+            _ = KeyStateMachine.apply(
+                try KeyCommandCodec.decode(KeyCommandCodec.encode(sent)), at: (3, 1000), to: &table)
+            for case .revokeName(let name, _) in steps.map(\.change) {
+                guard table.resource(Revocation.id(of: name)).flatMap(Revocation.init(stored:)) != nil else {
+                    throw FuzzFinding("a repeated revocation has left no row that can be read")
+                }
+            }
+        })
 
     // MARK: Files and texts
 

@@ -31,6 +31,7 @@ extension SimulatedFederation {
         makeBackups()
         if plan.hasLineages { writeToEveryDirectory() }
         if plan.followsPlans { writeOnBothSides() }
+        if plan.followsPlans, plan.faults.contains(.revokedNames) { revokeOnBothSides() }
         if plan.faults.contains(.earlierDisks) { beginEarlierDisks() }
         if plan.faults.isSuperset(of: [.restores, .turnover]) { restoreKeysNowAndThen() }
     }

@@ -39,6 +39,8 @@ struct MaterialHistory {
     var discarded: Set<Version> = []
     /// The keys whose disabling is in an audit export. Nobody enables them again.
     var disabled: Set<KeyID> = []
+    /// The names whose revocation is in an audit export. Nobody lifts it.
+    var revokedNames: Set<String> = []
     /// As of the last entry that was checked.
     var standing: Standing?
 

@@ -82,21 +82,24 @@ extension SimulatedFederation {
 
     // MARK: What outlives a side
 
-    /// The audit record of a write reaches an export, unless the disaster takes it first.
-    private func export(
+    /// The audit record of a write reaches an export, unless the disaster takes it first. Returns what the
+    /// export has of it.
+    @discardableResult
+    func export(
         _ command: KeyCommand, _ applied: AppliedProposal, from view: KeyView, of group: GroupID, at node: SimulatedNode
-    ) {
+    ) -> LostWrite? {
         guard let outcome = applied.outcome as? CommandOutcome, outcome.refusal == nil, random.draw(below: 4) > 0,
             let place = view.history.trail.place(
                 ofTerm: applied.position.term.rawValue, index: applied.position.index.rawValue)
-        else { return }
+        else { return nil }
         let redo = Redo(of: command, key: outcome.key)
-        guard !redo.isHarmless else { return }
+        guard !redo.isHarmless else { return nil }
         let write = LostWrite(at: place, steps: redo.steps, warning: redo.narrows ? command.warning : "")
         disaster.planned.exports.append(.init(group: group, thing: write, isOfLostSide: node.isGivenUp))
         if case .disableKey = command.body, let key = outcome.key {
             disaster.planned.materials[group, default: MaterialHistory()].disabled.insert(key.id)
         }
+        return write
     }
 
     /// Schedules go on at the nodes that were given up, and write to a location that operators may not think of.

@@ -39,6 +39,7 @@ extension SimulatedFederation {
                     + "\(key?.name.description ?? "key \(owed.key)") from \(owed.createdAt) has encrypted")
         }
         guard now >= disaster.planned.exportsFoundAt else { return }
+        checkExportedRevocations(materials.revokedNames, in: view)
         for key in materials.disabled.sorted().compactMap({ view.key($0)?.key }) {
             checker.require(!key.isEnabled, "I96", "the plan is empty, and the disabling of \(key.name) is lost")
         }
@@ -64,6 +65,7 @@ extension SimulatedFederation {
         if let first = ofOperators.first { goOnFromMergedRows(since: first.index, of: known) }
         if let before, ofOperators.count == writes.count, !writes.isEmpty { checkMerge(from: before, to: after) }
         checkReceiptsAwaitSources(in: view, of: group)
+        checkLifts(in: view)
     }
 
     /// I97: no merge destroys a key version, or adds a policy, a grant or a binding.

@@ -108,6 +108,7 @@ extension SimulatedFederation {
                     isMountNew: { _ in false }, find: wrapper.view.resource)
                 if decision == .list { events.note(.rightNotMerged) }
                 if case .add(let added) = decision {
+                    if kind.number == .revokedName { events.note(.revokedNameMerged) }
                     return take(.resources([.put(added, expectedGeneration: 0)]), in: run) { [run] in self.goOn(run) }
                 }
             case .other(let item):
@@ -164,6 +165,7 @@ extension SimulatedFederation {
             redo(warnings[...], in: run) { [unowned self] in
                 take(.branches(branches), in: run) { [unowned self] in
                     take(end, for: run.job, at: run.node) { [unowned self] in
+                        checkMergedRevocations(of: source, in: view)
                         let whole: RareEvent = source.source.isRemnant ? .remnantMerged : .backupMerged
                         events.note(run.isComplete ? whole : .mergeLeftKey)
                     }

@@ -69,6 +69,7 @@ extension SimulationPlan {
         if !faults.isDisjoint(with: [.resources, .partners]) { draw(.caches, 1, in: 2) }
         if hasDisaster, faults.isDisjoint(with: .notWithPlans) { draw(.plannedRecoveries, 2, in: 3) }
         if followsPlans { draw(.diskCopies, 1, in: 5) }
+        if followsPlans { draw(.revokedNames, 1, in: 3) }
         draw(.backgroundWork, 1, in: 2)
         if admitsFloods { faults.insert(.floods) }
         if !isReconfigured, choice("scripted-disaster").draw(below: 4) == 0 { drawScriptedDisaster() }

@@ -87,6 +87,8 @@ package struct Faults: OptionSet, Hashable, Sendable {
     package static let unmarkedHistories = Faults(rawValue: 1 << 57)
     /// Two of three nodes start from copies of their disks, and operators follow the plan when the third returns.
     package static let diskCopies = Faults(rawValue: 1 << 60)
+    /// With `plannedRecoveries`: both sides revoke names in their placement, and lift some of those revocations.
+    package static let revokedNames = Faults(rawValue: 1 << 63)
     /// What a plan switches off: the writers whose models know no merge.
     static let notWithPlans: Faults = [.notWithPartners, .partners, .approvals, .caches, .aimed, .unmarkedHistories]
     /// The faults that decide where the one placement of their run is. They switch most other faults off.
@@ -188,7 +190,7 @@ package struct Faults: OptionSet, Hashable, Sendable {
         (.fencedRecoveries, "fenced-recoveries"), (.earlierDisks, "earlier-disks"),
         (.missedRecoveries, "missed-recoveries"), (.missedMoves, "missed-moves"), (.lostEpochKeys, "lost-epoch-keys"),
         (.plannedRecoveries, "planned-recoveries"), (.unmarkedHistories, "unmarked-histories"),
-        (.diskCopies, "disk-copies"),
+        (.diskCopies, "disk-copies"), (.revokedNames, "revoked-names"),
         (.strandedAppends, "stranded-appends"), (.overtakenLoads, "overtaken-loads"), (.laterHolders, "later-holders"),
         (.staleBackups, "stale-backups"), (.lateDestructions, "late-destructions"), (.backlogs, "backlogs"),
     ]

@@ -163,6 +163,7 @@ package enum RareEvent: Int, Hashable, Sendable, CaseIterable {
     case remnantGivenUp
     case trailContained, trailLackedWrite
     case planEmptied, planInterrupted, fencedDiskReadmitted, diskSalvaged, lostWriteRepeated, warningAcknowledged
+    case nameRevokedOnLostSide, revokedNameMerged, revocationOutlivedLift
     case remnantMerged, backupMerged, mergeLeftKey, sourceDiscarded, sourceReplacedSurvivor, namedBaseReplacedRows
     case versionRenumbered, keyRenamed, destroyedOnlyInPlacement, destroyedOnlyInSource, rightNotMerged
     case receiptAwaitedSource, startedFromCopies, divergedNodeFenced

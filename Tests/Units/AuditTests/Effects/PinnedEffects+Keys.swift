@@ -17,6 +17,8 @@ extension PinnedEffects {
         Pin("manageMounts", "mounts listed", .read(.listed(.mounts))),
         Pin("getPolicy", "list of partners", .read(.listed(.partners))),
         Pin("createReport", "public keys", .read(.listed(.reportKeys))),
+        Pin("getPolicy", "list of revoked names", .read(.listed(.revokedNames))),
+        Pin("describeKey", "what may still serve", .read(.shown(.reach))),
         Pin("manageSecretRules", "rules listed", .read(.listed(.secretRules))),
         Pin("listSecrets", "schedules listed", .read(.listed(.secretSchedules))),
         Pin("useToken", "visible mounts listed", .read(.listed(.visibleMounts))),

@@ -114,14 +114,14 @@ struct ResourceMergeTests {
         #expect(try verdict(on: Self.secret(of: [1]), in: empty) == .unneeded)
     }
 
-    @Test func `only mounts, secrets and notes on keys are ever added`() throws {
+    @Test func `only mounts, secrets, notes on keys and revocations are ever added`() throws {
         let group = try Group.merging()
         let merged = ResourceKind.shipped.filter(\.isMerged).map(\.name)
         #expect(
             merged.filter { !$0.hasPrefix("kv-") }
                 == [
-                    "description", "mount", "cluster-records", "object-id", "key-certificate", "pair-attributes",
-                    "issuer-certificate",
+                    "description", "mount", "cluster-records", "object-id", "key-certificate", "revoked-name",
+                    "pair-attributes", "issuer-certificate",
                 ])
         for kind in ResourceKind.shipped where !kind.isMerged {
             #expect(

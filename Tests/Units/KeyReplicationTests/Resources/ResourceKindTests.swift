@@ -196,6 +196,8 @@ struct ResourceKindTests {
             "44 lease level 5 traits 26",
             "45 ended-lease level 5 traits 26",
             "46 lease-renewal level 5 traits 10",
+            "60 revoked-name level 6 traits 10",
+            "61 lifted-name level 6 traits 10",
             "70 pair-attributes level 6 traits 270",
             "71 issuer-certificate level 6 traits 14",
         ]

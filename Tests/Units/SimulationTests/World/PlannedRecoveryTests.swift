@@ -15,6 +15,10 @@ struct PlannedRecoveryTests {
             ]
         ),
         (.diskCopies, [.startedFromCopies, .divergedNodeFenced], [.remnantMerged, .backupMerged]),
+        (
+            [.plannedRecoveries, .disasters, .revokedNames], [.planEmptied],
+            [.nameRevokedOnLostSide, .revokedNameMerged, .revocationOutlivedLift]
+        ),
     ]
 
     static let events = kinds.flatMap { $0.common + $0.rare }
