@@ -44,7 +44,7 @@ class Requests:
         self._scheduled: list[str] = []
         self._makers = self._uses() | self._keys() | self._lifecycle() | self._access() | self._aliases()
         self._makers |= self._transit()
-        self._makers |= self._credentials() | self._mounts()
+        self._makers |= self._credentials() | self._mounts() | self._withdrawals()
 
     def make(self, method: str) -> Request | bytes:
         """A method that is new in the protocol gets empty requests until it has a line here."""
@@ -290,6 +290,21 @@ class Requests:
             "BindKmipCaller": lambda: binding() | {"tenant": "fixed", "principal": self._mostly("spiffe://d/a", "")},
             "ListKmipBindings": lambda: {"placement": self._placement()},
             "UnbindKmipCaller": binding,
+        }
+
+    def _withdrawals(self) -> dict[str, Callable[[], Request]]:
+        def name() -> Request:
+            return {"placement": self._placement(), "subject": self._mostly("spiffe://d/workload/gone", "gone")}
+
+        return {
+            "RevokeName": name,
+            "UnrevokeName": name,
+            "ListRevokedNames": lambda: {"placement": self._placement()},
+            # Only an answer that names more than holders is recorded, and a public key is always among them.
+            "DescribeReach": lambda: {
+                "name": self._mostly("eu/fixed/sign", "eu/fixed/none", "mars/acme/a", "eu"),
+                "change": self._mostly("CHANGE_KEY_IF_DISABLED", "CHANGE_UNSPECIFIED"),
+            },
         }
 
     def _mounts(self) -> dict[str, Callable[[], Request]]:

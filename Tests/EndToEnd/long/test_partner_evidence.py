@@ -143,7 +143,7 @@ def test_the_console_shows_partners_publications_and_copies(site, start_console,
     browser.find("h1", site.key("kept"))
     assert column(browser, 1, "Publications") == ["bank", "bank.example"]
     browser.click("Disable")
-    browser.find("dialog .notice", "Partners have copies of this key: bank")
+    browser.find("dialog .notice", "The copy at partner bank follows at its next pull")
     browser.click("Cancel")
 
     browser.log_in(start_console(site.bank), f"/keys?placement=dr&begins={site.tenant}")

@@ -95,8 +95,9 @@ struct ReachTests {
 
     @Test func `an ended publication is named until the partner has wiped its copy`() throws {
         var key = try published()
-        key.publications[0].state = .revoked
         var reach = try reach()
+        #expect(outline(reach.remainders(after: .publication(key, partner: "bank"))) == ["partner bank 90"])
+        key.publications[0].state = .revoked
         reach.publishedKeys = [key]
         for withdrawal in [Withdrawal.publication(key, partner: "bank"), .partner("bank"), .keyState(key, only: nil)] {
             #expect(outline(reach.remainders(after: withdrawal)) == ["partner bank 90", "partner bank never"])

@@ -69,7 +69,7 @@ extension Reach {
         }
         if let origin = key.origin {
             let text =
-                "this is a copy, and \(origin.source) at partner \(origin.partner) goes on until its owner stops it"
+                "this is a copy, and no change here reaches \(origin.source) at partner \(origin.partner)"
             found.append(Remainder(.owner, origin.partner, withoutEnd: text))
         } else if versions.contains(where: key.wasImported) {
             let text = "the key was imported, and the original works without an end"

@@ -37,10 +37,14 @@ extension Reach {
         return [Remainder(.partner, partner, withoutEnd: text)]
     }
 
+    func remainders(ofPublicationOf key: Key, to partner: String) -> [Remainder] {
+        guard let publication = key.publication(to: partner) else { return [] }
+        guard publication.state != .active else { return copy(under: publication, of: key.versions) }
+        return copies(at: partner, of: [key]) + keptMaterial(partner, [key])
+    }
+
     func endedPublications(of key: Key) -> [Remainder] {
-        key.publications.filter { $0.state != .active }.flatMap {
-            copies(at: $0.partner, of: [key]) + keptMaterial($0.partner, [key])
-        }
+        key.publications.filter { $0.state != .active }.flatMap { remainders(ofPublicationOf: key, to: $0.partner) }
     }
 
     func ownCopies(from partner: String) -> [Remainder] {

@@ -6,6 +6,7 @@ package enum Withdrawal: Sendable {
     case keyState(Key, only: KeyVersionNumber?)
     /// Somebody has lost a right on the key.
     case keyRights(Key)
+    /// The publication has ended, or has other terms.
     case publication(Key, partner: String)
     /// The placement has removed a partner.
     case partner(String)
@@ -61,7 +62,7 @@ package struct Reach: Sendable {
         case .keyState(let key, let number):
             remainders(ofStateOf: key, only: number) + (number == nil ? endedPublications(of: key) : [])
         case .keyRights(let key): holders + cachesFromNow + clusterCaches(for: key.versions) + releases(of: key)
-        case .publication(let key, let partner): holders + copies(at: partner, of: [key]) + keptMaterial(partner, [key])
+        case .publication(let key, let partner): holders + remainders(ofPublicationOf: key, to: partner)
         case .partner(let partner):
             holders + cachesFromNow + copies(at: partner, of: publishedKeys) + keptMaterial(partner, publishedKeys)
                 + ownCopies(from: partner)
@@ -135,7 +136,7 @@ package struct Reach: Sendable {
         let text = "leased database accounts work until `claviger-database` has removed them"
         // Only a program that is down leaves an account beyond its lease, and nobody knows for how long.
         guard end > now else { return [Remainder(.accounts, withoutEnd: "\(text), which is overdue: \(remedy)")] }
-        return [Remainder(.accounts, until: end) { "\(text), and the last lease ends at \($0): \(remedy)" }]
+        return [Remainder(.accounts, until: end) { "\(text), by \($0) if it is running: \(remedy)" }]
     }
 
     private var liveGrants: [Remainder] {

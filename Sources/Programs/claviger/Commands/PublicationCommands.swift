@@ -55,9 +55,14 @@ struct PublicationCommand: ParsableCommand {
         func run() async throws {
             let reply: Claviger_V1_PublicationResponse
             do {
-                reply = try await target.key.federation.use(needing: feature) {
-                    try await $0.publishKey(
+                reply = try await target.key.federation.use(needing: feature) { client in
+                    let reply = try await client.publishKey(
                         target.key.name, to: target.partner, actions: actions, leaseMilliseconds: lease.milliseconds)
+                    // A partner that has a lease goes by the former terms until its next pull.
+                    if reply.publication.leaseEnd != 0 {
+                        await client.remainders(after: .publication, of: reply.key.name, partner: target.partner).warn()
+                    }
+                    return reply
                 }
             } catch let error as ClientError where error.code == .approvalRequired {
                 warn()

@@ -155,6 +155,8 @@ extension RestoreCommand {
     /// Whether repeating a write can change what is added. A key that only gets destroyed versions back keeps its row.
     private func affects(_ change: LostChange, _ plan: Claviger_V1_RestoredKeys, of part: Part) -> Bool {
         change.redo.contains { step in
+            // A revoked name belongs to the placement, which a partial restore does not take back.
+            if case .revokeName = step { return false }
             guard let id = step.resourceID else {
                 return plan.keys.contains { !$0.added.isEmpty && (change.key.isEmpty || change.key == $0.name) }
             }

@@ -43,7 +43,7 @@ package struct RemainderRow: Encodable, Sendable {
 extension [RemainderRow] {
     /// Writes each to standard error.
     package func warn() {
-        for row in self { Console.complain("warning: \(row.text)") }
+        for row in self { Console.complain("note: \(row.text)") }
     }
 }
 
@@ -73,9 +73,9 @@ extension FailoverClient {
     package func remainders(of key: Claviger_V1_Key) async -> [RemainderRow] {
         let inUse: [Claviger_V1_KeyState] = [.active, .deactivated, .pending, .preActive]
         let hasLostVersions = key.floor > 1 || key.versions.contains { !inUse.contains($0.state) }
-        // Only an exportable key can have a publication that has ended.
-        guard key.state != .active || hasLostVersions || key.exportable else { return [] }
-        return await remainders(after: .keyState, of: key.name)
+        guard key.state == .active, !hasLostVersions else { return await remainders(after: .keyState, of: key.name) }
+        // An exportable key may have a publication that has ended. The row itself says of nothing that it has stopped.
+        return key.exportable ? await remainders(after: .keyState, of: key.name).filter { !$0.isUnknown } : []
     }
 
     /// What may still serve after a policy allows less. An empty name stands for the federation.

@@ -37,10 +37,16 @@ package struct ReachService: Sendable {
             } else {
                 Self.addFacts(within: scope, for: change, to: &reach, from: runtime.view)
             }
-            let query = AppliedIndexQuery(placement: runtime.name, index: runtime.appliedToken.index, core: core)
-            let timeout = min(Self.patience, context.remaining / 2)
-            reach.silentNodes = await query.unanswered(of: runtime.view.holders, timeout: timeout).map(\.node)
-            let remainders = reach.remainders(after: try change.withdrawal(of: key))
+            let withdrawal = try change.withdrawal(of: key)
+            let holders = runtime.view.holders
+            reach.silentNodes = holders.map(\.node)
+            // Nobody waits for holders whose silence would not matter, as for a key that is in full use.
+            if reach.remainders(after: withdrawal).contains(where: { $0.kind == .holder }) {
+                let query = AppliedIndexQuery(placement: runtime.name, index: runtime.appliedToken.index, core: core)
+                let timeout = min(Self.patience, context.remaining / 2)
+                reach.silentNodes = await query.unanswered(of: holders, timeout: timeout).map(\.node)
+            }
+            let remainders = reach.remainders(after: withdrawal)
             // The change has its own record, and which nodes answer is a part of the federation's status.
             if remainders.allSatisfy({ $0.kind == .holder }) { call.omitRecord() }
             return remainders
