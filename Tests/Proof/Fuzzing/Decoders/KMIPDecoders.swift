@@ -77,6 +77,7 @@ enum KMIPDecoders {
         let gcm = TTLVItem.structure(.cryptographicParameters, [.enumeration(KMIPBlockCipherMode.gcm)])
         let pss: [TTLVItem] = [.enumeration(KMIPPadding.pss), .enumeration(KMIPHashingAlgorithm.sha256)]
         let data = TTLVItem.bytes(.data, [1, 2, 3])
+        let opaque: [TTLVItem] = [TTLVItem(.opaqueDataType, .enumeration(1 << 31)), .bytes(.opaqueDataValue, [1])]
         return [
             (.create, [type, aes]),
             (.createKeyPair, [template(.commonTemplateAttribute, .commonAttributes, .rsa)]),
@@ -86,6 +87,9 @@ enum KMIPDecoders {
             (.revoke, [id, .structure(.revocationReason, [.enumeration(KMIPRevocationReason.superseded)])]),
             (.decrypt, [id, gcm, data, .bytes(.ivCounterNonce, [1]), .bytes(.authenticatedEncryptionTag, [2])]),
             (.sign, [id, .structure(.cryptographicParameters, pss), data]),
+            (.rekey, [id, aes]),
+            (.check, [id, .integer(.cryptographicUsageMask, 4), TTLVItem(.leaseTime, .interval(60))]),
+            (.register, [.enumeration(KMIPObjectType.opaqueObject), .structure(.opaqueObject, opaque)]),
         ]
     }
 
