@@ -6,9 +6,13 @@ from concurrent.futures import ThreadPoolExecutor
 import pytest
 from cryptography.hazmat.primitives import serialization
 from cryptography.hazmat.primitives.asymmetric import ec
-from pkcs11_host import Number
+from kmip_messages import SIGN, Date
+from kmip_tenant import new_tenant
+from pkcs11_host import Number, Room
 from pkcs11_site import CKG, CKM, CKO, P256, Host, Token, certificate_for, der, mechanism, refused, template
 from restore_site import RestoreSite
+
+from local_federation import wait_for
 
 DIGEST = bytes(range(32))
 YES, NO = b"\1", b"\0"
@@ -100,13 +104,11 @@ def test_a_new_label_and_id_reach_all_objects_and_rename_nothing(host, token, sa
 
     host.set(certificate, LABEL="Nickname")
     assert host.find(LABEL="Nickname") == [certificate] and host.attributes(key, "LABEL") == [b"Old web"]
-    for attempt in [
-        lambda: host.set(certificate, LABEL="web"),
-        lambda: host.store(certificate_of(host, key), LABEL="web"),
-        lambda: host.set(key, ID=bytes(256)),
-    ]:
+    for attempt in [lambda: host.set(certificate, LABEL="web"), lambda: host.set(key, ID=bytes(256))]:
         with refused("ATTRIBUTE_VALUE_INVALID"):
             attempt()
+    certificate = host.store(certificate_of(host, key), LABEL="web")
+    assert host.find(LABEL="Nickname") == [certificate] and "without its template's label" in token.log()
     (token.federation.folder / "renewed.der").write_bytes(certificate_of(host, key))
     token.key("set-certificate", "web", "renewed.der")
     assert len(host.find(LABEL="Nickname")) == 1
@@ -146,6 +148,41 @@ def test_a_key_on_a_curve_signs_if_its_template_names_no_use(host):
     assert len(host.sign(key, DIGEST)) == 64
 
 
+def test_an_rsa_key_never_gets_a_purpose_that_its_template_forbids(host):
+    def generate(**uses):
+        halves = [*template(MODULUS_BITS=2048), *template(TOKEN=True, **uses)]
+        how = mechanism(CKM.RSA_PKCS_KEY_PAIR_GEN)
+        return host.call("C_GenerateKeyPair", host.session, how, *halves, Number(), Number())[-1]
+
+    assert host.attributes(generate(DECRYPT=False), "SIGN", "DECRYPT") == [YES, NO]
+    assert host.attributes(generate(), "SIGN", "DECRYPT") == [NO, YES]
+    with refused("TEMPLATE_INCONSISTENT"):
+        generate(SIGN=False, DECRYPT=False, UNWRAP=True)
+
+
+def test_the_token_keeps_to_the_mask_and_the_dates_of_a_kmip_pair(kmip_site, sanitized_library):
+    how = mechanism(CKM.SHA256_RSA_PKCS)
+    with (
+        new_tenant(kmip_site) as tenant,
+        Token(kmip_site.federation, name=tenant.caller.tenant) as token,
+        Host(sanitized_library, token.socket) as host,
+    ):
+        signer, _ = tenant.client.create_pair(SIGN, 0, ("Activation Date", Date(1000)))
+        key, public = host.start().find()
+        signature = host.sign(key, DIGEST, how)
+        tenant.client.add(signer, "Protect Stop Date", Date(2000))
+        with refused("KEY_FUNCTION_NOT_PERMITTED"):
+            host.verify(public, DIGEST, signature, how)
+        # The holder that the daemon asks may learn of the date a moment later.
+        signing = ("C_Sign", host.session, DIGEST, 32, Room(256), Number(256))
+
+        def is_stopped():
+            host.call("C_SignInit", host.session, how, key)
+            return host.result(*signing)[0] == "KEY_FUNCTION_NOT_PERMITTED"
+
+        wait_for("the pair signs no more", is_stopped)
+
+
 def test_a_pair_is_deleted_in_either_order(host, token, sanitized_library):
     public, key = host.generate(LABEL="private-first")
     for handle in (key, public):
@@ -157,8 +194,16 @@ def test_a_pair_is_deleted_in_either_order(host, token, sanitized_library):
     (point,) = host.attributes(public, "EC_POINT")
     host.destroy(public)
     assert host.find(LABEL="public-first") == [key] and len(host.sign(key, DIGEST)) == 64
-    written = template(CLASS=CKO.PUBLIC_KEY, TOKEN=True, EC_POINT=point)
-    assert host.call("C_CreateObject", host.session, *written, Number())[-1] == public
+
+    def write_back(**more):
+        written = template(CLASS=CKO.PUBLIC_KEY, TOKEN=True, EC_POINT=point, **more)
+        return host.call("C_CreateObject", host.session, *written, Number())[-1]
+
+    for wish in [{"LABEL": "other"}, {"ID": b"\1"}, {"VERIFY": False}, {"DESTROYABLE": False}, {"MODIFIABLE": False}]:
+        with refused("TEMPLATE_INCONSISTENT"):
+            write_back(**wish)
+    assert host.find(LABEL="public-first") == [key]
+    assert write_back(LABEL="public-first", VERIFY=True, WRAP=True) == public
     for handle in host.find(LABEL="public-first")[::-1]:
         host.destroy(handle)
     assert host.find(LABEL="public-first") == []

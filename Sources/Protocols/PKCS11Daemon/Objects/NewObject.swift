@@ -6,8 +6,7 @@ import KeyFormats
 /// What the template of C_CreateObject asks for.
 package enum NewObject {
     case certificate(NewCertificate)
-    /// The public key of a pair that has lost it. The template has its modulus or its point.
-    case publicKey(Template)
+    case publicKey(NewPublicKey)
 
     package init(_ template: Template) throws(TokenError) {
         guard let objectClass = try template.number(CKA_CLASS) else {
@@ -17,19 +16,35 @@ package enum NewObject {
             self = .certificate(try NewCertificate(template))
             return
         }
-        var numbers = Template()
-        if let modulus = template[CKA_MODULUS] { numbers.add(CKA_MODULUS, Array(modulus.drop { $0 == 0 })) }
-        if let point = template[CKA_EC_POINT] { numbers.add(CKA_EC_POINT, point) }
-        guard objectClass == CKO_PUBLIC_KEY, try template.flag(CKA_TOKEN) == true, !numbers.attributes.isEmpty else {
-            throw Self.foreignObject
-        }
-        self = .publicKey(numbers)
+        guard objectClass == CKO_PUBLIC_KEY else { throw Self.foreignObject }
+        self = .publicKey(try NewPublicKey(template))
     }
 
     static let foreignObject = TokenError(
         CKR_ATTRIBUTE_VALUE_INVALID,
         "only X.509 certificates and the deleted public keys of pairs can be written: bring a key with "
             + "`claviger key import`")
+}
+
+/// The public key of a pair that has lost it. It returns with the attributes that it had.
+package struct NewPublicKey {
+    /// The modulus or the point.
+    private(set) var numbers = Template()
+    /// The names and the restrictions of the template, which the key must have already.
+    private(set) var expected = Template()
+
+    fileprivate init(_ template: Template) throws(TokenError) {
+        if let modulus = template[CKA_MODULUS] { numbers.add(CKA_MODULUS, Array(modulus.drop { $0 == 0 })) }
+        if let point = template[CKA_EC_POINT] { numbers.add(CKA_EC_POINT, point) }
+        guard try template.flag(CKA_TOKEN) == true, !numbers.attributes.isEmpty else { throw NewObject.foreignObject }
+        try template.checkValuesAgree()
+        for type in [CKA_LABEL, CKA_ID] {
+            if let value = template[type], !value.isEmpty { expected.add(type, value) }
+        }
+        for type in [CKA_MODIFIABLE, CKA_DESTROYABLE, CKA_VERIFY] where try template.flag(type) == false {
+            expected.add(type, flag: false)
+        }
+    }
 }
 
 /// A certificate that is to be stored. Its other attributes come from the certificate itself.

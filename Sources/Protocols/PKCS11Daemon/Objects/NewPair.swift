@@ -44,13 +44,7 @@ package struct NewPair {
         guard try shared.number(CKA_KEY_TYPE) ?? kind.keyType == kind.keyType else {
             throw TokenError(CKR_TEMPLATE_INCONSISTENT, "CKA_KEY_TYPE does not fit the mechanism")
         }
-        // Signing is all that a key on a curve can do here, so a template that names no use means that.
-        let namesUse = try [privateHalf.flag(CKA_DERIVE), privateHalf.flag(CKA_DECRYPT)].contains(true)
-        let signs = try privateHalf.flag(CKA_SIGN) ?? (kind.keyType != CKK_RSA && !namesUse)
-        purpose = signs ? .signVerify : .encryptDecrypt
-        guard kind.algorithm.purposes.contains(purpose) else {
-            throw TokenError(CKR_TEMPLATE_INCONSISTENT, "a key on a curve can only sign here: set CKA_SIGN")
-        }
+        purpose = try Self.purpose(of: kind, privateHalf)
         id = shared[CKA_ID] ?? []
         var attributes = Claviger_V1_PairAttributes()
         attributes.label = Data(shared[CKA_LABEL] ?? [])
@@ -79,6 +73,22 @@ package struct NewPair {
         try half.refuse(CKA_EXTRACTABLE, being: true, because: "no key can be extracted: clear CKA_EXTRACTABLE")
         try half.refuse(CKA_ALWAYS_AUTHENTICATE, being: true, because: "one login covers all uses of a key")
         try half.refuse(CKA_TRUSTED, being: true, because: "no key can be marked as trusted")
+    }
+
+    /// A key has exactly one purpose, and never one that its template forbids.
+    private static func purpose(of kind: PairKind, _ privateHalf: Template) throws(TokenError) -> KeyPurpose {
+        let signs = try privateHalf.flag(CKA_SIGN)
+        let decrypts = try privateHalf.flag(CKA_DECRYPT)
+        let derives = try privateHalf.flag(CKA_DERIVE)
+        if signs == true { return .signVerify }
+        guard kind.keyType == CKK_RSA else {
+            // Signing is all that a key on a curve can do here, so a template that names no use means that.
+            if signs == nil, decrypts != true, derives != true { return .signVerify }
+            throw TokenError(CKR_TEMPLATE_INCONSISTENT, "a key on a curve can only sign here: set CKA_SIGN")
+        }
+        if decrypts != false { return .encryptDecrypt }
+        if signs == nil { return .signVerify }
+        throw TokenError(CKR_TEMPLATE_INCONSISTENT, "an RSA key signs or decrypts here: set CKA_SIGN or CKA_DECRYPT")
     }
 
     private static func kind(mechanism: UInt, _ template: Template) throws(TokenError) -> PairKind {

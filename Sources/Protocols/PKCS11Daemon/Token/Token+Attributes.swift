@@ -41,7 +41,9 @@ extension Token {
         if case .certificate(let digest) = object.kind {
             request.expectedCertificateSha256 = Data(digest)
             if let label = change.label {
-                try await checkCertificateLabel(label, of: pair, by: deadline)
+                if let conflict = try await conflict(ofCertificateLabel: label, of: pair, by: deadline) {
+                    throw TokenError(CKR_ATTRIBUTE_VALUE_INVALID, conflict)
+                }
                 request.certificateLabel = label == pair.label ? Data() : Data(label)
             }
         } else if let label = change.label {

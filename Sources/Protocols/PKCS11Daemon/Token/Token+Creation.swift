@@ -73,8 +73,8 @@ extension Token {
     /// Returns the prefix of the references that the new object replaces, and that object.
     func create(_ new: NewObject, idempotencyKey: [UInt8], by deadline: NIODeadline) async throws -> [UInt8] {
         switch new {
-        case .publicKey(let numbers):
-            return .field([]) + (try await bringBack(numbers, idempotencyKey: idempotencyKey, by: deadline)).encoded
+        case .publicKey(let key):
+            return .field([]) + (try await bringBack(key, idempotencyKey: idempotencyKey, by: deadline)).encoded
         case .certificate(let certificate):
             guard let owner = try await owner(of: certificate, by: deadline) else {
                 let issuer = try await storeIssuer(certificate, idempotencyKey: idempotencyKey, by: deadline)
@@ -89,9 +89,13 @@ extension Token {
         async throws -> TokenObject
     {
         var owner = pair
-        let label = new.label.isEmpty ? pair.certificateLabel : new.label
+        var label = new.label.isEmpty ? pair.certificateLabel : new.label
         if pair.attributes != nil {
-            try await checkCertificateLabel(label, of: pair, by: deadline)
+            // Release 0.3 has stored such a certificate under the label of its own key, and setups rely on that.
+            if let conflict = try await conflict(ofCertificateLabel: label, of: pair, by: deadline) {
+                log.warn("a certificate is stored without its template's label", because: conflict)
+                label = pair.certificateLabel
+            }
             // Without a label of its own the certificate follows that of its key, unless nothing may change it.
             owner.certificateAttributes = new.attributes(label: label == pair.label && new.isModifiable ? [] : label)
         }
@@ -106,14 +110,15 @@ extension Token {
     }
 
     /// Java and NSS find a key by the label of its certificate, so that must not be the label of another key either.
-    func checkCertificateLabel(_ label: [UInt8], of pair: TokenPair, by deadline: NIODeadline) async throws {
+    /// Returns why the certificate cannot have the label, or nil.
+    func conflict(ofCertificateLabel label: [UInt8], of pair: TokenPair, by deadline: NIODeadline) async throws
+        -> String?
+    {
         guard label != pair.label, label != pair.certificateLabel,
             let other = try await catalog.pair(labelled: label, by: deadline)
-        else { return }
-        throw TokenError(
-            CKR_ATTRIBUTE_VALUE_INVALID,
-            "the certificate of \(settings.keyName(pair.name)) cannot have the label of \(settings.keyName(other.name))"
-        )
+        else { return nil }
+        return "the certificate of \(settings.keyName(pair.name)) cannot have the label of "
+            + "\(settings.keyName(other.name)): choose another one"
     }
 
     /// The pair that has the certificate's public key. The one with its label is tried first.
@@ -130,19 +135,26 @@ extension Token {
     }
 
     /// Shows the public key of a pair again.
-    private func bringBack(_ numbers: Template, idempotencyKey: [UInt8], by deadline: NIODeadline) async throws
+    private func bringBack(_ new: NewPublicKey, idempotencyKey: [UInt8], by deadline: NIODeadline) async throws
         -> TokenObject
     {
         let found = try await catalog.first(by: deadline) {
-            try $0.publicObject($1).attributes.satisfies(numbers)
+            try $0.publicObject($1).attributes.satisfies(new.numbers)
         }
         guard let (pair, publicKey) = found, pair.attributes != nil else { throw NewObject.foreignObject }
+        let object = try pair.publicObject(publicKey)
+        guard object.attributes.satisfies(new.expected) else {
+            throw TokenError(
+                CKR_TEMPLATE_INCONSISTENT,
+                "the public key of \(settings.keyName(pair.name)) keeps the label, the ID and the restrictions of its "
+                    + "pair: leave those out of the template")
+        }
         if !pair.showsPublicKey {
             var change = catalog.change(of: pair.version, named: pair.name)
             change.publicKeyRemoved = false
             _ = try await client.changeKeyPair(change, idempotencyKey: idempotencyKey, timeout: deadline - .now())
         }
-        return try pair.publicObject(publicKey)
+        return object
     }
 
     func shownPair(in answer: Claviger_V1_CreateKeyPairResponse, named name: String) throws(TokenError) -> TokenPair {
