@@ -57,7 +57,7 @@ export INSTALL ?= yes
 export DEBUG_INFO ?= no
 
 .PHONY: help deps deps-test deps-python deps-protos deps-lint deps-interop deps-aws deps-vault deps-chaos deps-bench
-.PHONY: screenshot deps-moto deps-key-services deps-kubernetes deps-kmip deps-vault-servers released
+.PHONY: screenshot deps-moto deps-key-services deps-kubernetes deps-kmip deps-vault-servers deps-go released
 .PHONY: build build-tests programs quick-programs quick-tests test demo demo-kubernetes up down status
 .PHONY: verify verify-all conformance sim mutants fuzz bench bench-leases chaos compare-calls check fmt lint protos tidy clean
 .PHONY: bench-costs deps-costs deps-databases deps-pkcs11 deps-ci-debian deps-ci deps-validator

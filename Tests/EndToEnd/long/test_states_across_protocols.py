@@ -6,6 +6,8 @@ import secrets
 import pytest
 from aws_site import ALL_RIGHTS, HOLDERS, AWSSite, refused, three_nodes
 from conftest import start
+from kmip_messages import DECRYPT, SIGN, VERIFY, Date
+from kmip_tenant import new_tenant
 
 from local_federation import wait_for
 
@@ -95,14 +97,18 @@ def test_what_an_unusable_version_has_made_is_not_called_damaged(site, scope, km
     assert "version 1, which is compromised" in refused("InvalidCiphertext", kms.decrypt, **call, CiphertextBlob=blob)
 
 
+def vault_warnings(site, token, key):
+    _, body = site.request(HOLDERS[0], "GET", f"/v1/transit/keys/{key}", headers={"X-Vault-Token": token})
+    return json.loads(body)["warnings"] or []
+
+
 def test_vault_s_clients_are_told_the_states_that_their_api_lacks(site, scope, kms):
     key = create(kms)
     token = site.json(f"credential create {scope} shop --vault")["token"]
 
     def warnings():
         seen(kms, key)
-        _, body = site.request(HOLDERS[0], "GET", f"/v1/transit/keys/{key}", headers={"X-Vault-Token": token})
-        return json.loads(body)["warnings"] or []
+        return vault_warnings(site, token, key)
 
     assert warnings() == []
     site.claviger(f"key compromise {scope}/{key} --version 1")
@@ -111,3 +117,29 @@ def test_vault_s_clients_are_told_the_states_that_their_api_lacks(site, scope, k
     assert warnings() == ["these versions are compromised: 1"]
     kms.schedule_key_deletion(KeyId=key)
     assert warnings() == ["the key is pending destruction"]
+    site.claviger(f"key create {scope}/portable --exportable")
+    seen(kms, key)
+    assert "can export the key" in "".join(vault_warnings(site, token, "portable"))
+
+
+def test_what_the_attributes_of_kmip_forbid_is_shown(start_kmip_site, tmp_path):
+    with new_tenant(start_kmip_site(three_nodes(tmp_path)), "acme") as acme:
+        site = AWSSite(acme.site.federation)
+        kms = site.client(site.user())
+        token = site.json("credential create eu/acme shop --vault")["token"]
+        active = ("Activation Date", Date(1000))
+
+        def warnings(identifier):
+            seen(kms, identifier)
+            return "".join(vault_warnings(site, token, acme.key(identifier).removeprefix("eu/acme/")))
+
+        opener, _ = acme.client.create_pair(DECRYPT, 0, active)
+        assert "does not allow encrypt" in warnings(opener)
+        for date, warning in [("Protect Stop Date", "Protect Stop Date"), ("Deactivation Date", "deactivated")]:
+            signer, _ = acme.client.create_pair(SIGN, VERIFY, active)
+            site.claviger(f"key auto-rotate {acme.key(signer)} --age 90d")
+            assert seen(kms, signer) == "Enabled" and not warnings(signer)
+            acme.client.add(signer, date, Date(2000))
+            assert seen(kms, signer) == "Disabled" and warning in warnings(signer)
+            assert date in refused("KMSInvalidState", kms.enable_key, KeyId=signer)
+        assert "NextRotationDate" not in kms.get_key_rotation_status(KeyId=signer)

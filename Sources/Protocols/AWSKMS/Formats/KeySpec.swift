@@ -108,11 +108,15 @@ enum AWSKeyState: String {
         if key.versions.allSatisfy(\.state.isEnding) {
             self = .pendingDeletion
         } else {
-            self = key.obstacle(to: .protect, version: key.primary, at: now) == nil ? .enabled : .disabled
+            let isActive = key.obstacle(to: .protect, version: key.primary, at: now) == nil
+            self = isActive && !key.hasCome(.protectStop, at: now) ? .enabled : .disabled
         }
     }
 }
 
 extension Key {
     var materialOrigin: String { isImported ? "EXTERNAL" : "AWS_KMS" }
+
+    /// Whether a KMIP client has set the date, and it has come.
+    func hasCome(_ date: ObjectDates.Kind, at now: Int64) -> Bool { object?.dates.hasCome(date, at: now) ?? false }
 }

@@ -53,9 +53,8 @@ extension AWSCall {
         var enabled = key.key
         enabled.isEnabled = true
         if action == .enableKey, state(of: enabled) != .enabled {
-            let status = enabled.status(at: core.wallClock()).text
-            let advice = Self.adviceOnEnabling(enabled)
-            try await refuse(key, with: AWSError(.kmsInvalidState, "\(key.arn) is \(status). \(advice)"))
+            let message = "\(key.arn) \(Self.whyEnablingFails(enabled, at: core.wallClock()))"
+            try await refuse(key, with: AWSError(.kmsInvalidState, message))
         }
         _ = try await keys.keys.setEnabled(
             action == .enableKey, key: key.name, idempotencyKey: request.idempotencyKey(), in: context)
@@ -89,6 +88,15 @@ extension AWSCall {
     }
 
     static func isListed(_ key: Key) -> Bool { !key.isDestroyed && KeySpec(of: key) != nil }
+
+    /// The rest of a sentence about the key, and the next step.
+    private static func whyEnablingFails(_ key: Key, at now: Int64) -> String {
+        // These dates also hold for the versions that a rotation adds.
+        if let date = [ObjectDates.Kind.deactivation, .protectStop].first(where: { key.hasCome($0, at: now) }) {
+            return "is past the \(date.rawValue) that a KMIP client has set. Create another key."
+        }
+        return "is \(key.status(at: now).text). \(adviceOnEnabling(key))"
+    }
 
     /// What brings a key back into use that enabling alone does not.
     private static func adviceOnEnabling(_ key: Key) -> String {

@@ -28,7 +28,7 @@ extension AWSCall {
 
     func getKeyRotationStatus(_ input: Parameters) async throws -> JSON {
         let details = try await details(of: key(of: input))
-        let key = details.key
+        let key = details.key.settled(at: core.wallClock())
         let age = Int64(clamping: details.rotation.age)
         let isEnabled = age > 0 && state(of: key) != .pendingDeletion
         // The schedule replaces only an active version. A disabled key makes up for it once it is enabled.

@@ -77,7 +77,18 @@ extension TransitKey {
             if numbers.isEmpty { continue }
             warnings.append("these versions are \(unusable.text): \(numbers.joined(separator: ", "))")
         }
+        warnings += uses.compactMap { key.obstacleInAttributes(to: $0, at: now)?.message }
+        if key.isExportable { warnings.append("`claviger key export` can export the key, although this API cannot") }
         return warnings
+    }
+
+    /// The uses that the fields `supports_…` promise, and that the attributes of a KMIP client can forbid.
+    private var uses: [Action] {
+        switch key.purpose {
+        case .encryptDecrypt: [.encrypt, .decrypt]
+        case .signVerify: [.sign, .verify]
+        default: []
+        }
     }
 
     private func entry(of version: KeyVersion) -> JSON {
