@@ -44,10 +44,11 @@ final class NodeKMIP: Sendable {
             core: core, runner: runner, certificates: admission, silence: resources.silence,
             trustDomain: settings.topology.trustDomain, noteFailedAuthentication: failures.note)
         let refusals = RefusalLog(logger: logger)
+        let endpoint = KMIPEndpoint(
+            core: core, keys: keys, runner: runner, trustDomain: settings.topology.trustDomain, version: Node.version)
         server = try KMIPServer(
-            KMIPEndpoint(core: core, keys: keys, runner: runner, version: Node.version), at: host,
-            credentials: certificate.credentials, limits: settings.descriptors.kmip, group: loops, metrics: metrics,
-            onRefusal: { refusals.tell($0) })
+            endpoint, at: host, credentials: certificate.credentials, limits: settings.descriptors.kmip, group: loops,
+            metrics: metrics, onRefusal: { refusals.tell($0) })
         metrics.observe(MetricName.kmipCertificateDays, help: "Days until the KMIP ports' certificate expires.") {
             [certificate] in
             [MetricSample((Double(certificate.credentials.term.ends - CertificateTerm.now) / 86_400).rounded(.down))]

@@ -1,3 +1,4 @@
+import AccessOperations
 import Bytes
 import KeyModel
 package import KeyOperations
@@ -11,6 +12,7 @@ import TraceContext
 package final class KMIPEndpoint: KMIPService {
     private let core: NodeCore
     private let objects: ObjectService
+    private let bindings: BindingService
     private let server: ServerDescription
     /// By the operation's number.
     private let operations: [UInt32: (definition: SupportedOperation, served: ServedOperation)]
@@ -18,9 +20,10 @@ package final class KMIPEndpoint: KMIPService {
     private let other: ServedOperation
 
     /// `version` is that of the node's program.
-    package init(core: NodeCore, keys: KeyServices, runner: CallRunner, version: String) {
+    package init(core: NodeCore, keys: KeyServices, runner: CallRunner, trustDomain: String, version: String) {
         self.core = core
         objects = keys.objects
+        bindings = BindingService(core: core, trustDomain: trustDomain)
         server = ServerDescription(release: version, clusterID: Hexadecimal.encode(core.clusterID))
         other = runner.operation(named: "kmip.Other")
         let entries = SupportedOperation.all.map {
@@ -63,7 +66,8 @@ package final class KMIPEndpoint: KMIPService {
 
     private func run(_ request: RequestMessage, in exchange: KMIPExchange, into response: inout ResponseMessage) async {
         let setting = ItemCall.Setting(
-            objects: objects, server: server, caller: exchange.caller, version: request.version, now: now)
+            objects: objects, bindings: bindings, server: server, caller: exchange.caller, version: request.version,
+            now: now)
         var identifiers = BatchIdentifiers()
         for (position, item) in request.items.enumerated() {
             guard position == 0 || response.hasRoom(for: item) else {

@@ -35,7 +35,7 @@ from vault_site import VaultSite
 
 from local_federation import wait_for
 
-GCM = fields(BlockCipherMode=Enum(9))
+CBC, GCM = fields(BlockCipherMode=Enum(1)), fields(BlockCipherMode=Enum(9))
 REPLACEMENT, REPLACED = Enum(0x106), Enum(0x107)
 LATER = Date(4_000_000_000)
 ACTIVE_NOW = ("Activation Date", Date(1000))
@@ -144,6 +144,20 @@ def test_stopping_a_key_that_opens_until_a_later_date_needs_the_right_to_disable
         client.add(made, "Process Start Date", LATER)
 
 
+@pytest.mark.parametrize(
+    "restriction", [("Cryptographic Usage Mask", ENCRYPT), ("Process Start Date", LATER)], ids=["mask", "date"]
+)
+def test_a_key_that_does_not_decrypt_gives_no_key_stream_for_a_chosen_iv(acme, restriction):
+    client = acme.client
+    made = client.create(ACTIVE_NOW, restriction)
+    box = seal(client, made)
+    # The first block of CBC is then the key stream of the box.
+    counter = box[Tag.IV] + (2).to_bytes(4)
+    for parameters, iv, data in ((GCM, box[Tag.IV], box[Tag.Data]), (CBC, counter, bytes(16))):
+        with pytest.raises(KMIPError, match=r"^PermissionDenied: .*leave the IV out"):
+            client.call("Encrypt", UniqueIdentifier=made, CryptographicParameters=parameters, Data=data, IV=iv)
+
+
 def test_no_protocol_uses_a_pair_against_its_mask_or_its_dates(start_kmip_site, tmp_path):
     with new_tenant(start_kmip_site(three_nodes(tmp_path)), "acme") as acme:
         site, client = VaultSite(acme.site.federation), acme.client
@@ -224,13 +238,31 @@ def test_a_replacement_is_never_more_releasable(acme):
         with refused("PermissionDenied"):
             client.get(made)
 
-    named = acme.json(f"key create {acme.scope}/disks --algorithm raw-aes-256 --releasable")["kmipId"]
-    statement = f"{{id: keep, effect: forbid, principals: [{acme.caller.principal}], actions: [releaseKey], "
-    policy = acme.site.folder / f"{acme.caller.tenant}.yaml"
-    policy.write_text(f"statements:\n  - {statement}keys: {{tenant: {acme.caller.tenant}, name: disks}}}}\n")
-    acme.site.claviger(f"policy put eu keep-{acme.caller.tenant} {policy}")
-    with refused("PermissionDenied"):
-        client.rekey(named)
+
+@pytest.mark.parametrize("action", ["releaseKey", "decrypt"])
+@pytest.mark.parametrize("who", ["the caller", "a colleague", "a pinned colleague"])
+def test_a_key_that_a_statement_keeps_from_a_client_by_its_name_is_not_replaced_by_one_that_it_gets(acme, who, action):
+    site, tenant = acme.site, acme.caller.tenant
+    kept_out = acme.caller if who == "the caller" else site.caller(tenant=tenant, pinned="pinned" in who)
+    by_name, by_tag = (
+        acme.json(f"key create {acme.scope}/{key} --algorithm raw-aes-256 --releasable")["kmipId"]
+        for key in ("disks", "tapes --tag kind=tape")
+    )
+    forbid = f"effect: forbid, principals: [{kept_out.principal}], actions: [{action}]"
+    policy = site.folder / f"{tenant}.yaml"
+    policy.write_text(
+        f"statements:\n  - {{id: name, {forbid}, keys: {{tenant: {tenant}, name: disks}}}}\n"
+        f"  - {{id: tag, {forbid}, keys: {{tenant: {tenant}, tags: {{kind: tape}}}}}}\n"
+    )
+    site.claviger(f"policy put eu keep-{tenant} {policy}")
+    with pytest.raises(KMIPError, match=r"^PermissionDenied: .*select the key by a tag"):
+        acme.client.rekey(by_name)
+    replacements = [acme.client.rekey(by_name, ("Sensitive", True)), acme.client.rekey(by_tag)]
+    assert acme.json(f"key show {acme.key(replacements[1])}")["tags"] == {"kind": "tape"}
+    with site.connect(kept_out) as connection:
+        for made in replacements:
+            with refused("PermissionDenied"):
+                Client(connection).get(made)
 
 
 def test_rekey_needs_both_rights_and_an_enabled_aes_key(acme):

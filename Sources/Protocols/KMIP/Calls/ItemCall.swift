@@ -1,3 +1,4 @@
+import AccessOperations
 import KeyCrypto
 import KeyModel
 import KeyOperations
@@ -18,6 +19,7 @@ final class ItemCall: Sendable {
     /// What the items of one message share.
     struct Setting: Sendable {
         let objects: ObjectService
+        let bindings: BindingService
         let server: ServerDescription
         let caller: KMIPCaller
         let version: KMIPVersion
@@ -116,7 +118,8 @@ final class ItemCall: Sendable {
         switch request.kind {
         case .make(let object): payload = try await make(object, in: context)
         case .rekey(let rekey):
-            let made = try await objects.replace(objectID(), for: caller) { object, id throws(KMSError) in
+            let made = try await objects.replace(objectID(), for: caller, among: receivers) {
+                object, id throws(KMSError) in
                 try checking { try rekey.replacement(of: object, id: id, for: setting.caller) }
             }
             payload = [made.identifier]
@@ -154,6 +157,10 @@ final class ItemCall: Sendable {
         case .discoverVersions(let offered): payload = setting.server.versions(among: offered)
         }
         return Answer(payload: payload)
+    }
+
+    private func receivers(at runtime: PlacementRuntime) throws(KMSError) -> [String] {
+        try setting.bindings.receivers(in: setting.caller.tenant, at: runtime)
     }
 
     private func reader<Input>(_ request: Parameterized<Input>) -> (ManagedObject) throws(KMSError) -> Input {

@@ -22,6 +22,13 @@ extension BindingService {
         return StoredBinding(stored)
     }
 
+    /// The principals of the tenant's releasable bindings. No other can get the material of its keys.
+    package func receivers(in tenant: TenantName, at runtime: PlacementRuntime) throws(KMSError) -> [String] {
+        let all = try ResourceTable(of: runtime, at: core).listAll(KMIPBinding.self, limit: KMIPBinding.maximumCount)
+        return all.map(StoredBinding.init).filter { $0.value.tenant == tenant && $0.value.isReleasable }
+            .map { $0.value.principal(named: $0.name, in: runtime.name, trustDomain: trustDomain) }
+    }
+
     /// Whether a binding that was read earlier has been neither removed nor replaced.
     package func isCurrent(_ binding: StoredBinding, at runtime: PlacementRuntime) -> Bool {
         runtime.view.resource(binding.resource.id)?.generation == binding.resource.generation

@@ -2,14 +2,15 @@ import Audit
 import KeyCrypto
 package import KeyModel
 import KeyReplication
-import ServiceCore
+package import ServiceCore
 
 /// Replaces an AES key by a new one, which takes over its Names and its tags.
 extension ObjectService {
     /// Requires `tagKey` on the key and `createKey` on its replacement. `plan` gets the key and the replacement's id. It
-    /// runs again if another write came first.
+    /// runs again if another write came first. `receivers` gives the principals to which the tenant's keys can leave.
     package func replace(
-        _ id: String, for caller: ObjectCaller, plan: (ManagedObject, KeyID) throws(KMSError) -> ObjectReplacement
+        _ id: String, for caller: ObjectCaller, among receivers: (PlacementRuntime) throws(KMSError) -> [String],
+        plan: (ManagedObject, KeyID) throws(KMSError) -> ObjectReplacement
     ) async throws(KMSError) -> ManagedObject {
         try await uses.serve([.tagKey, .createKey], in: caller.context) { calls in
             let runtime = try await enter(for: caller, call: &calls[0])
@@ -18,7 +19,8 @@ extension ObjectService {
             while true {
                 let object = try presentObject(id, of: caller.tenant, in: runtime.view, call: &calls[0])
                 do {
-                    let made = try await replace(object, at: runtime, for: caller, call: &calls[1], plan: plan)
+                    let made = try await replace(
+                        object, at: runtime, for: caller, among: receivers(runtime), call: &calls[1], plan: plan)
                     // The record of the creation names the replaced key.
                     calls[0].omitRecord()
                     return made
@@ -31,8 +33,8 @@ extension ObjectService {
     }
 
     private func replace(
-        _ object: ManagedObject, at runtime: PlacementRuntime, for caller: ObjectCaller, call: inout Call,
-        plan: (ManagedObject, KeyID) throws(KMSError) -> ObjectReplacement
+        _ object: ManagedObject, at runtime: PlacementRuntime, for caller: ObjectCaller, among receivers: [String],
+        call: inout Call, plan: (ManagedObject, KeyID) throws(KMSError) -> ObjectReplacement
     ) async throws -> ManagedObject {
         let old = object.key
         let (id, name) = try newIdentity(for: caller)
@@ -49,12 +51,16 @@ extension ObjectService {
             throw call.deny(by: "custody", "the key is not releasable, so its replacement cannot be extractable")
         }
         let isReleasable = try Self.isReleasable(template, for: caller, call: &call) && old.isReleasable
-        let mayFetch = { core.permits(.releaseKey, on: $0, at: runtime, in: caller.context) }
+        let policies = runtime.view.policies
+        func mayFetch(_ principal: String, _ key: AccessTarget) -> Bool {
+            core.access.decide(AccessRequest(principal: principal, action: .releaseKey, target: key), by: policies)
+                .isAllowed
+        }
         // A statement about the key's own name does not cover the replacement, which has another one.
-        if isReleasable, mayFetch(target), !mayFetch(AccessTarget(old)) {
+        if isReleasable, receivers.contains(where: { mayFetch($0, target) && !mayFetch($0, AccessTarget(old)) }) {
             throw call.deny(
                 by: "custody",
-                "policies keep the key from this caller, but not its replacement: select the key by a tag, or set "
+                "policies keep the key from a client that could fetch its replacement: select the key by a tag, or set "
                     + "Sensitive")
         }
         var record = ObjectRecord(template.part)

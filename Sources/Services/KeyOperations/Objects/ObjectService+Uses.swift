@@ -19,12 +19,19 @@ extension ObjectService {
             let (admitted, object) = try await admit(to: id, for: caller, to: .protect, call: &calls[0]) {
                 object, call in
                 let cipher = try input(object).cipher
-                // Whoever chooses the IV of GCM gets the key stream of any message.
-                if cipher.aes?.iv != nil {
-                    try core.authorizeAlso(
-                        AccessTarget(object.key), as: .decrypt, call: &call)
-                }
+                // Whoever chooses the IV, of GCM or of CBC, gets the key stream of any message of GCM.
+                let canDecrypt = cipher.aes?.iv != nil
+                if canDecrypt { try core.authorizeAlso(AccessTarget(object.key), as: .decrypt, call: &call) }
                 try cipher.requireFit(of: object.key)
+                guard canDecrypt, let obstacle = object.key.obstacleInAttributes(to: .decrypt, at: call.time) else {
+                    return nil
+                }
+                let isMask = obstacle.reason == .usageMaskForbids
+                let message =
+                    "the key's \(isMask ? "Cryptographic Usage Mask" : "Process Start Date") forbids decrypting, which "
+                    + "whoever chooses the IV can do: leave the IV out"
+                guard !isMask else { throw call.deny(by: "usage mask", message) }
+                return KMSError(reason: KMSError.Reason(obstacle), message)
             }
             let request = try input(object)
             let (cipher, plaintext) = (request.cipher, request.data)
@@ -50,6 +57,7 @@ extension ObjectService {
                 object, call in
                 try input(object).cipher.requireFit(of: object.key)
                 try Self.requirePrivateHalf(object, call: &call)
+                return nil
             }
             let request = try input(object)
             let ciphertext = request.data
@@ -84,6 +92,7 @@ extension ObjectService {
                 guard object.key.purpose == .signVerify || !object.usageMask.contains(.sign) else {
                     throw KMSError(reason: .wrongPurpose, "only the private half of a key pair can sign")
                 }
+                return nil
             }
             let request = try input(object)
             let size = request.input.bytes.count
@@ -94,13 +103,14 @@ extension ObjectService {
         }
     }
 
-    /// Adds the checks of a use: `check`, the key's attributes and state, and the rate limits.
+    /// Adds the checks of a use: `check`, the key's attributes and state, and the rate limits. `check` throws what
+    /// holds for good, and returns what the state has against the call.
     private func admit(
         to id: String, for caller: ObjectCaller, to use: KeyUse, call: inout Call,
-        check: (ManagedObject, inout Call) throws -> Void
+        check: (ManagedObject, inout Call) throws -> KMSError?
     ) async throws -> (admitted: AdmittedKey, object: ManagedObject) {
         let (runtime, object) = try await admit(to: id, for: caller, call: &call) { object, call -> KMSError? in
-            try check(object, &call)
+            if let refusal = try check(object, &call) { return refusal }
             if let obstacle = object.key.obstacleInAttributes(to: call.action, at: call.time) {
                 // A mask never changes, but another holder may know of another date.
                 guard obstacle.reason != .usageMaskForbids else { throw call.refuse(obstacle) }
