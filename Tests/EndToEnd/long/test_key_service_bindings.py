@@ -1,6 +1,7 @@
 """A key service has to refuse a wrong binding, and one that was adopted without that proof loses no root key."""
 
 import json
+import time
 from dataclasses import replace
 from typing import Any
 
@@ -102,11 +103,42 @@ def test_a_denial_of_the_wrong_binding_is_a_refusal_and_an_outage_is_none(node: 
     answer_wrong_binding(Reply(400, {"__type": "AccessDeniedException"}))
     node.start()
     answer_wrong_binding(Reply(503))
-    assert "answers 503" in node.seal("rotate", check=False).stderr
+    refusal = node.seal("rotate", check=False).stderr
+    assert "wrong binding has no result" in refusal and "answers 503" in refusal
     node.start_and_settle()
     assert "has not answered the test" in node.seal("list").stderr
     service.intercept = lambda _: None
     assert node.seal("prove").stderr == ""
+
+
+@kinds("google")
+def test_a_node_keeps_the_pause_that_the_answer_to_a_wrong_binding_asks_for(node: Node, service) -> None:
+    times = []
+
+    def throttle(request: Any) -> Reply | None:
+        if times or is_with_wrong_binding(request):
+            times.append(time.monotonic())
+        return Reply(429, headers={"Retry-After": "8"}) if len(times) == 1 else None
+
+    node.start()
+    node.kill()
+    service.intercept = throttle
+    node.start_and_settle()
+    assert times[1] - times[0] >= 8
+
+
+@kinds("transit")
+def test_a_seal_that_does_not_answer_moves_to_no_server_that_ignores_the_binding(node: Node, service) -> None:
+    (node.folder / "words").write_text("words")
+    words = {"passphraseFile": str(node.folder / "words")}
+    node.configure(kms=service.seal(), words=words)
+    node.start()
+    node.kill()
+    service.call(f"transit/keys/{service.name}-2")
+    ignore_associated_data(service)
+    node.configure(kms=service.seal(key=f"{service.name}-2"), words=words)
+    node.start()
+    assert "returns the root key for a wrong binding" in node.seal("rotate", check=False).stderr
 
 
 @kinds("transit", "kmip")

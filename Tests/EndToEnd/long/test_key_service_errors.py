@@ -309,3 +309,12 @@ def test_a_wrong_key_or_namespace_in_the_seals_file_is_named(node: Node, service
     node.configure(kms=service.seal(key="misspelt"), second=service.seal("tokenFile", namespace="nowhere"))
     assert "the seals file names another key" in node.seal("prove", check=False).text
     assert "in the namespace nowhere" in node.seal("add", "second", check=False).stderr
+
+
+@kinds("transit")
+def test_a_missing_key_is_named_where_the_server_creates_none(node: Node, service) -> None:
+    service.call(f"sys/mounts/{service.name}", type="transit")
+    service.call(f"{service.name}/config/keys", disable_upsert=True)
+    token = str(service.backend.folder / "root-token")
+    node.configure(kms=service.seal("tokenFile", mount=service.name, tokenFile=token))
+    node.waits_because("does not exist")

@@ -65,6 +65,10 @@ struct TransitService: KeyService {
         switch answer.status {
         case 400 where words.contains("soft-deleted"):
             throw answer.failure(.denied, code: nil, "the key \(key.name) is soft-deleted; restore it")
+        case 400 where words.contains("not found"):
+            // A key that has sealed the node and is missing may have been replaced. For a new wrap it is only missing.
+            throw answer.failure(
+                operation == "encrypt" ? .denied : .rejected, code: nil, "the key \(key.name) does not exist")
         case 400 where operation == "encrypt":
             throw answer.failure(
                 .denied, code: nil, "\(key.name) must be an AES-GCM or ChaCha20 key that is not derived")
@@ -73,8 +77,6 @@ struct TransitService: KeyService {
                 .denied, code: nil,
                 "the version that sealed the node is below min_decryption_version of \(key.name); lower that until "
                     + "the node has rewrapped")
-        case 400 where words.contains("not found"):
-            throw answer.failure(.rejected, code: nil, "the key \(key.name) does not exist")
         case 400: throw answer.rejection(code: nil)
         case 403:
             throw answer.failure(

@@ -25,11 +25,9 @@ extension Keyring {
         do throws(SealError) {
             if try seals[slot.name]?.provider.isBound(wrapped) == true { return NewSlot(slot: slot, binding: .holds) }
         } catch {
-            throw error.reworded("seal \(slot.name): \(error)")
+            throw error.reworded("seal \(slot.name): its test with a wrong binding has no result: \(error)")
         }
-        if let former, former.kind == slot.kind, state.withLock({ $0.bindings[former] }) != .holds {
-            return NewSlot(slot: slot, binding: .isIgnored)
-        }
+        if let former, mayReplace(former, byUnbound: slot) { return NewSlot(slot: slot, binding: .isIgnored) }
         let cause =
             slot.kind.isKeyService
             ? "the service returns the root key for a wrong binding, so it ignores associated data; upgrade it (Vault "
@@ -38,12 +36,28 @@ extension Keyring {
         throw SealError(.denied, "seal \(slot.name): \(cause)")
     }
 
+    private func mayReplace(_ former: KeyringFile.Slot, byUnbound slot: KeyringFile.Slot) -> Bool {
+        guard former.kind == slot.kind else { return false }
+        return switch state.withLock({ $0.bindings[former] }) {
+        case .holds: false
+        case .isIgnored: true
+        // A slot whose version was retired cannot be tested. It excuses its own key, and no other server.
+        case .gotNoAnswer, nil: KeyServiceWrap(former)?.keyDigest == KeyServiceWrap(slot)?.keyDigest
+        }
+    }
+
     /// Call it for a slot that has just opened. Providers log each refusal, so a binding that held is left alone.
     func testBinding(of slot: KeyringFile.Slot, in file: KeyringFile, among seals: SealSet, evenIfItHeld: Bool) {
         let known = state.withLock { $0.bindings[slot] }
         guard known != .holds || evenIfItHeld, let provider = seals[slot.name]?.provider else { return }
-        let isBound = try? provider.isBound(SealSet.wrappedRoot(slot, of: file))
-        let binding = isBound.map { $0 ? SealStatus.Binding.holds : .isIgnored } ?? known ?? .gotNoAnswer
-        state.withLock { $0.bindings[slot] = binding }
+        do throws(SealError) {
+            let isBound = try provider.isBound(SealSet.wrappedRoot(slot, of: file))
+            state.withLock { $0.bindings[slot] = isBound ? .holds : .isIgnored }
+        } catch {
+            state.withLock { state in
+                state.bindings[slot] = known ?? .gotNoAnswer
+                state.changePace(of: slot.name) { $0.postpone(by: error.retryAfter, at: .now) }
+            }
+        }
     }
 }
