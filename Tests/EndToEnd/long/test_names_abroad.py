@@ -34,15 +34,20 @@ class Abroad(VaultSite):
         self.claviger(f"key create {KEY}")
         federation.allow(placement="eu", tenant=TENANT, actions=["use", "read"], principal=USER)
 
+    def port(self, name: str) -> int:
+        topology = (self.folder / "topology.yaml").read_text()
+        return int(re.findall(rf"name: {OUTSIDER},.* {name}: (\d+)", topology)[0])
+
     def leaks(self) -> list[str]:
-        (port,) = [node["metricsPort"] for node in self.json("local status") if node["node"] == OUTSIDER]
+        port = self.port("metricsPort")
         opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
         with opener.open(f"http://127.0.0.1:{port}/metrics") as answer:
             pages = {"metrics": answer.read()}
         for line in ("federation status", "doctor", "ca revoked", f"audit search --node {OUTSIDER}"):
             pages[line] = self.claviger(f"{line} {self.outside} --output json", check=False).stdout
         found = [name for name, page in pages.items() if CANARY.search(page)]
-        return found + files_with_canary(self.federation.directory / "nodes" / OUTSIDER)
+        nodes = self.federation.directory / "nodes"
+        return found + [file for node in nodes.glob("us-*") for file in files_with_canary(node)]
 
 
 @pytest.fixture
@@ -87,6 +92,24 @@ def test_no_way_that_nodes_control_takes_a_name_abroad(site):
                 )
             )
         ),
+        "commands that ask every placement": lambda: (
+            run(
+                *(
+                    f"{line} {person}"
+                    for line in ("doctor", "kubernetes list", "placement verify", "audit tail", "audit keys")
+                ),
+                f"ca revoked --placement us {person}",
+                f"approval list us {person}",
+            )[-1]
+            == 1
+        ),
+        "an operator's search for the name": lambda: (
+            run(f"audit search --principal {USER} {site.outside}", f"audit search --tenant {TENANT} {site.outside}")
+            == [0, 0]
+        ),
+        "a client at the port for peers": lambda: all(
+            run(f"key show {KEY} --identity person --endpoint 127.0.0.1:{site.port('peerPort')} --only --timeout 2")
+        ),
         "a refused change of the federation": lambda: all(run(f"federation upgrade {person} --only")),
         "a question about the name": lambda: (
             run(f"federation policy explain --principal {USER} --action manageNodes {site.outside}") == [0]
@@ -117,12 +140,24 @@ def test_no_way_that_nodes_control_takes_a_name_abroad(site):
     assert files_with_canary(site.federation.directory / "nodes" / HOLDERS[0])
 
 
+def test_a_placement_records_in_full_whom_it_knows_or_who_asks_for_its_keys(site):
+    def callers(placement):
+        return {row["principal"] for row in site.json(f"audit search --placement {placement}")}
+
+    site.claviger("approval list eu --identity person", check=False)
+    site.claviger("approval list us --identity person", check=False)
+    assert USER in callers("eu") and "spiffe://claviger.local/tenant/*" in callers("us") - {USER}
+    site.claviger("key show us/other/orders --identity person", check=False)
+    assert USER in callers("us")
+
+
 def test_a_command_that_takes_a_name_abroad_says_so(site):
     statement = {"id": "a", "effect": "allow", "principals": [USER], "actions": ["readCluster"]}
     document = json.dumps({"statements": [statement]})
     (site.folder / "wide.yaml").write_text(document)
     for line in (f"ca revoke --uri {USER}", "federation policy put wide wide.yaml"):
         assert re.search(r"warning: .* tenant, and every node", site.claviger(line).stderr), line
+    assert "every node stores the reason" in site.claviger("ca revoke --cert person/cert.pem --reason left").stderr
     wait_for("the search finds the name abroad", site.leaks)
 
     topology = site.folder / "topology.yaml"

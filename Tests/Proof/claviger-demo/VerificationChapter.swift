@@ -42,6 +42,9 @@ struct VerificationChapter {
         _ plugins: DemoPlugins, keys: [String], plaintexts: [[UInt8]]
     ) async throws -> DemoCanaries {
         report.chapter("Where everything is")
+        // The search for the tenant's name then shows that a revocation leaves it at home too.
+        let user = "spiffe://\(demo.running.topology.trustDomain)/tenant/\(demo.euTenant)/user/former"
+        try await demo.command("ca", "revoke", "--uri", user, "--placement", "eu")
         let text = try await demo.command("placement", "verify", "--output", "json")
         let answer = try JSONDecoder().decode(Answer.self, from: Data(text.utf8))
         let verdict = answer.verdict

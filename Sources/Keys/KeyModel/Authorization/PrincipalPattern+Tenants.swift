@@ -1,7 +1,13 @@
 /// SPIFFE IDs such as `spiffe://DOMAIN/tenant/acme/user/ann` carry the names of a tenant and of a person.
 extension PrincipalPattern {
     /// Whether a SPIFFE ID or a pattern has a path segment `tenant` with a name behind it.
-    package static func namesTenant(_ text: String) -> Bool { tenantPosition(in: segments(of: text)) != nil }
+    package static func namesTenant(_ text: String) -> Bool { tenant(in: text) != nil }
+
+    /// The name behind that segment.
+    package static func tenant(in text: String) -> String? {
+        let segments = segments(of: text)
+        return tenantPosition(in: segments).map { String(segments[$0]) }
+    }
 
     /// The ID with one `*` for the tenant and all that follows it. Any other text stays as it is.
     package static func withoutTenant(_ text: String) -> String {

@@ -1,5 +1,5 @@
-/// One entry of the directory's log. The directory knows where things are, never what they are: no key, no tenant, no
-/// key name.
+/// One entry of the directory's log. The directory knows where things are, never what they are. It has the name of
+/// a tenant only in a SPIFFE ID, a policy or a reason that an operator gives it.
 package struct DirectoryCommand: Hashable, Sendable {
     package var header: CommandHeader
     package var body: Body

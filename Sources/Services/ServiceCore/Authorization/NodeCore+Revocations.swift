@@ -14,10 +14,25 @@ extension NodeCore {
     }
 
     /// Takes the tenant out of the principal of a call that has achieved nothing, unless the record belongs to a
-    /// placement that this node holds. A certificate reaches any node, also one in another jurisdiction.
+    /// placement that may have that name. A certificate reaches any node, also one in another jurisdiction.
     func hideTenant(ofRefused call: inout Call) {
-        guard call.placement == nil, !call.isAllowed else { return }
-        let isHeld = (try? PlacementName(call.record.placement)).flatMap { placements[$0] } != nil
-        if !isHeld { call.record.principal = PrincipalPattern.withoutTenant(call.record.principal) }
+        guard !call.isAllowed, PrincipalPattern.namesTenant(call.record.principal) else { return }
+        let runtime = call.placement ?? (try? PlacementName(call.record.placement)).flatMap { placements[$0] }
+        if let runtime, !isStranger(call, to: runtime.view) { return }
+        call.record.principal = PrincipalPattern.withoutTenant(call.record.principal)
+    }
+
+    /// Commands and the console ask every placement about itself. A call for a tenant or a key is aimed at this one.
+    private func isStranger(_ call: Call, to view: KeyView) -> Bool {
+        let context = call.context
+        guard call.record.tenant.isEmpty, call.record.keyID.isEmpty, context.authentication.placement == nil,
+            context.foreignCaller == nil, view.revocation(of: context.principal) == nil
+        else { return false }
+        let tenant = PrincipalPattern.tenant(in: context.principal).flatMap { try? TenantName($0) }
+        if let tenant, view.tenant(tenant) != nil { return false }
+        return !view.policies.policies.lazy.flatMap(\.statements).contains { statement in
+            let patterns = statement.principals.filter { $0.matches(context.principal) }
+            return patterns.contains { statement.effect == .allow || PrincipalPattern.namesTenant($0.text) }
+        }
     }
 }
