@@ -27,7 +27,7 @@ def test_a_node_without_a_seals_file_reports_a_changed_passphrase_and_takes_it(n
     assert node.seal("prove", check=False).code == 1
     assert node.up("passphrase") == "0"
     assert f"claviger seal rotate --data {node.data}" in node.problem("passphrase")
-    node.seal("rotate")
+    assert "still open with its former seals" in node.seal("rotate").stderr
     assert node.up("passphrase") == "1"
     node.start()
 

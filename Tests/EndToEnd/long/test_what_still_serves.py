@@ -4,8 +4,11 @@ import json
 from datetime import UTC, datetime
 
 from aws_site import HOLDERS
+from console_pages import record_cluster
+from disasters import NORTH
 from publication_site import PublicationSite
 from releases import released
+from restore_site import CUSTODIANS, RestoreSite
 from vault_logins import approle_method
 
 from local_federation.federation import TRUST_DOMAIN
@@ -30,7 +33,16 @@ def test_a_partner_that_is_cut_off_is_named_with_the_end_of_its_lease(own_partne
     assert until in disabled.stderr and until in site.owner(f"key show {key}").text
     assert partner_in(json.loads(site.owner("report keys eu --format json").stdout)["stillServing"]) == until
     site.owner(f"key enable {key}")
-    for line in (f"key deactivate {key}", f"publication revoke {key} --partner bank", "partner remove eu bank"):
+    (authority,) = site.shop.json("partner", "list", "eu")[0]["authorities"]
+    site.owner("ca init --dir next --trust-domain bank.example")
+    for line in (
+        "ca revoke --uri spiffe://bank.example/region/a/node/a --placement eu",
+        f"ca revoke --key {authority['key']}",
+        "partner add eu bank next/ca.pem",
+        f"key deactivate {key}",
+        f"publication revoke {key} --partner bank",
+        "partner remove eu bank",
+    ):
         assert until in site.owner(line).stderr, line
 
 
@@ -94,6 +106,42 @@ def test_the_right_to_disable_is_enough_to_learn_what_is_left(shared_federation,
     federation.claviger("ca", "issue", "--ca", ".local/ca", "--uri", guard, "--out", name)
     federation.allow(placement="eu", tenant=name, actions=["disableKey"], principal=guard)
     assert "whoever has the public key" in federation.claviger("key", "disable", key, "--identity", name).stderr
+
+
+def test_a_cluster_outlasts_its_key_its_policy_and_its_identity(federation):
+    site, key = RestoreSite(federation), "eu/acme/etcd"
+    site.create("etcd")
+    record_cluster(federation, key, "prod", 3)
+    plugin, guard = site.issue("plugin"), site.issue("guard")
+    statement = {"id": "guard", "effect": "allow", "principals": [guard], "actions": ["disableKey"]}
+    (site.folder / "guard.yaml").write_text(json.dumps({"statements": [statement]}))
+    site.claviger("policy put eu guard guard.yaml")
+
+    unnamed = site.claviger(f"key disable {key} --identity guard").stderr
+    assert "API servers may go on" in unnamed and "prod" not in unnamed
+    for line in (
+        "policy delete eu guard",
+        f"ca revoke --uri {plugin} --placement eu",
+        "ca revoke --cert plugin/cert.pem",
+    ):
+        assert "the API servers of cluster prod" in site.claviger(line).stderr, line
+
+
+def test_former_custodians_authorities_and_nodes_are_named(four):
+    site = RestoreSite(four)
+    kept, gone, *_ = CUSTODIANS
+    site.claviger("custodian keygen heir.key")
+    members = [f"--custodian spiffe://{TRUST_DOMAIN}/operator/{name}={name}.key.pub" for name in (kept, "heir")]
+    said = site.claviger(f"backup custodians eu --required 2 {' '.join(members)}").stderr
+    assert f"operator/{gone} opens its shares of earlier backups" in said and f"operator/{kept} " not in said
+
+    site.claviger(f"ca init --dir old --trust-domain {TRUST_DOMAIN}")
+    assert site.claviger("ca trust --identity app --add old/ca.pem").stderr == ""
+    assert "accepts a removed authority" in site.claviger("ca trust --identity app --remove old/ca.pem").stderr
+
+    four.kill(NORTH)
+    said = site.insist(f"node remove {NORTH} --abandon {NORTH}").stderr
+    assert f"node {NORTH} may not know that it is removed" in said and "clients do not learn" in said
 
 
 def test_a_node_that_cannot_tell_does_not_pass_for_one_that_has_found_nothing(new_federation, programs):

@@ -133,6 +133,21 @@ struct ReachTests {
         #expect(outline(reach.remainders(after: .caller)) == ["secrets never"])
     }
 
+    @Test func `a cluster is named once, and counts even where the caller may not see its name`() throws {
+        let record = KubernetesRecord(cluster: "prod", revision: 1, inspectedAt: 1, neededFrom: .first, counts: [])
+        var reach = try reach()
+        reach.clusters = [record, record]
+        #expect(outline(reach.remainders(after: .caller)) == ["cluster prod never"])
+        reach.clusters = []
+        reach.hiddenClusters = [record]
+        #expect(outline(reach.remainders(after: .policy)) == ["cluster never"])
+    }
+
+    @Test func `former custodians who could not be listed are still named`() throws {
+        #expect(try outline(reach().remainders(after: .custodians(nil))) == ["custodian never"])
+        #expect(try reach().remainders(after: .custodians([])) == [])
+    }
+
     @Test func `no staleness bounds a node that has missed a change of the directory`() {
         var reach = Reach(now: Self.now)
         reach.silentNodes = ["north"]

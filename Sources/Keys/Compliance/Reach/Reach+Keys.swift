@@ -45,12 +45,18 @@ extension Reach {
     }
 
     func clusterCaches(for versions: [KeyVersion]) -> [Remainder] {
-        clusters.filter { record in record.isLive && versions.contains { record.needs($0.originalNumber) } }.map {
-            Remainder(
-                .cluster, $0.cluster,
-                withoutEnd: "the API servers of cluster \($0.cluster) may go on with the data keys in their memory "
-                    + "until they are restarted")
+        clusterCaches { record in versions.contains { record.needs($0.originalNumber) } }
+    }
+
+    func clusterCaches(where isAffected: (KubernetesRecord) -> Bool) -> [Remainder] {
+        let fate = "may go on with the data keys in their memory until they are restarted"
+        let names = Set(clusters.filter { $0.isLive && isAffected($0) }.map(\.cluster))
+        let named = names.sorted().map {
+            Remainder(.cluster, $0, withoutEnd: "the API servers of cluster \($0) \(fate)")
         }
+        guard hiddenClusters.contains(where: { $0.isLive && isAffected($0) }) else { return named }
+        let text = "Kubernetes API servers \(fate): naming them requires getKeyUsage"
+        return named + [Remainder(.cluster, withoutEnd: text)]
     }
 
     func releases(of key: Key) -> [Remainder] {

@@ -24,6 +24,14 @@ package enum Withdrawal: Sendable {
     case leases
     /// The directory has changed. `mayHitNode` says that the change may have revoked or removed a node.
     case federation(mayHitNode: Bool)
+    /// These nodes were given up without their word.
+    case abandonment([String])
+    /// An authority has left a file of trusted ones.
+    case authority
+    /// These custodians have lost their role, or have another key. Nil if the former ones are not known.
+    case custodians([String]?)
+    /// A node has a new root key, which its former seals do not open.
+    case seals
 }
 
 /// Knows what a withdrawal does not stop at once. Commands, the console and reports all ask `remainders(after:)`.
@@ -35,8 +43,10 @@ package struct Reach: Sendable {
     package var silentNodes: [String] = []
     /// The longest age that caches were ever allowed, in milliseconds.
     package var longestCacheAge: Int64 = 0
-    /// The Kubernetes clusters that are on record for the key.
+    /// The Kubernetes clusters that are on record for the keys.
     package var clusters: [KubernetesRecord] = []
+    /// Further records, whose names the caller may not learn.
+    package var hiddenClusters: [KubernetesRecord] = []
     package var publishedKeys: [Key] = []
     /// The copies of partners' keys.
     package var copies: [Key] = []
@@ -66,13 +76,17 @@ package struct Reach: Sendable {
         case .partner(let partner):
             holders + cachesFromNow + copies(at: partner, of: publishedKeys) + keptMaterial(partner, publishedKeys)
                 + ownCopies(from: partner)
-        case .caller: holders + cachesFromNow + fetched + accounts(endWithCaller: true)
-        case .policy: holders + cachesFromNow + fetched + accounts(endWithCaller: false) + liveGrants + publications
+        case .caller: holders + keptByCallers + accounts(endWithCaller: true)
+        case .policy: holders + keptByCallers + accounts(endWithCaller: false) + liveGrants + publications
         case .secret: holders + [Self.knownValues(of: "the secret")]
         case .caching: holders + cachesFromNow + publishedKeys.flatMap(copiesOfCachedKey)
         case .setting: holders
         case .leases: accounts(endWithCaller: true)
         case .federation(let mayHitNode): nodes + (mayHitNode ? [Self.clients] : [])
+        case .abandonment(let names): names.sorted().map(Self.abandoned)
+        case .authority: [Self.formerAuthority]
+        case .custodians(let names): (names?.sorted() ?? [""]).map(Self.formerCustodian)
+        case .seals: [Self.formerSeals]
         }
     }
 
@@ -104,6 +118,8 @@ package struct Reach: Sendable {
             + "its authority is replaced")
 
     // MARK: What callers keep
+
+    private var keptByCallers: [Remainder] { cachesFromNow + clusterCaches { _ in true } + fetched }
 
     private var cachesFromNow: [Remainder] {
         caches(until: CacheExposure(longestAge: longestCacheAge, staleness: staleness)?.end(after: now))

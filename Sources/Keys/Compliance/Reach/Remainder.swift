@@ -19,11 +19,17 @@ package struct Remainder: Hashable, Sendable {
         case copies
         /// The API servers of a Kubernetes cluster.
         case cluster
+        /// Programs that still trust a removed authority.
+        case authority
+        /// A former custodian's shares.
+        case custodian
+        /// Copies of a disk under its former seals.
+        case seals
         case exported, imported, released, publicKey, grants, secrets, accounts
     }
 
     package let kind: Kind
-    /// The node, partner or cluster; empty where the kind has no names.
+    /// The node, partner, cluster or custodian; empty where the kind has no names.
     package let subject: String
     /// The latest end, in milliseconds since 1970. Nil if it does not end by itself.
     package let until: Int64?

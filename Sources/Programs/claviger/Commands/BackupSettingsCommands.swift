@@ -3,6 +3,7 @@ import ArgumentParser
 import Backup
 import BackupJobs
 import ClientAPI
+import Compliance
 import FoundationEssentials
 import ObjectStorage
 import SwiftProtobuf
@@ -33,10 +34,15 @@ extension BackupCommand {
                 }
             }
             await federation.warnOfOutsiders(amongCustodians: members, in: placement.name)
+            let before = try? await federation.use {
+                try await $0.backupSettings(of: placement.name, .describeBackups) { _ in }
+            }
             try await federation.showBackups(of: placement.name, .setCustodians) {
                 $0.custodians = members
                 $0.threshold = required
             }
+            let former = before?.custodians.filter { old in !members.contains { $0.publicKey == old.publicKey } }
+            [RemainderRow].after(.custodians(former?.map(\.principal))).warn()
         }
     }
 

@@ -2,6 +2,7 @@ import Addressing
 import Administration
 import ArgumentParser
 import Authority
+import Compliance
 import Enrollment
 import Files
 import FoundationEssentials
@@ -200,6 +201,7 @@ extension AuthorityCommand {
             for name in absent {
                 Console.complain("warning: the authority \(name) was not trusted, so nothing is removed for it")
             }
+            if absent.count < removed.anchors.count { [RemainderRow].after(.authority).warn() }
             try Output(options.output).list(
                 bundle.anchors.map { Row(authority: "\($0)", ends: $0.ends.timestampText, key: $0.key) },
                 [Column("authority") { $0.authority }, Column("ends") { $0.ends }, Column("key") { $0.key }])

@@ -145,7 +145,7 @@ struct RemovalOptions: ParsableArguments {
             guard !dryRun else { return try plan.show(on: output) }
             try await plan.carryOut(within: change.wait, on: output) { try await call(dryRun: false) }
             if output.format == .table { try Console.say("remove node \(node.name) from the topology file") }
-            await client.remaindersInFederation(mayHitNode: true).warn()
+            await client.remainders(afterRemovingNodes: true, abandoning: change.abandon).warn()
         }
     }
 }

@@ -107,6 +107,10 @@ struct PartnerCommand: ParsableCommand {
                 let former = try? await client.partners(in: partner.placement).first { $0.name == partner.name }
                 let reply = try await client.addPartner(request)
                 let revoked = try? await client.revocations().entries.map(\.subject)
+                let kept = reply.partner.authorities.map(\.keyFingerprint)
+                if former?.authorities.contains(where: { !kept.contains($0.keyFingerprint) }) == true {
+                    await client.remainders(after: .partner, of: partner.placement, partner: partner.name).warn()
+                }
                 return (reply, former, revoked)
             }
             let warnings = Self.warnings(about: request.declaration, replacing: former, revoked: revoked ?? [])

@@ -203,11 +203,13 @@ struct RevocationOptions: ParsableArguments {
             try federation.output.item(result, text: lines.joined(separator: "\n"))
             grants?.warn()
             Self.warnOfTenant(in: subject, isRevoked: isRevoked)
+            if !PrincipalPattern.namesTenant(subject) { Self.warnOfTenant(inReason: reason, of: issuer) }
             guard isRevoked else { return }
             let identity = uri ?? certificate?.identity
             await client.remaindersInFederation(
                 endsCaller: identity?.nodeName == nil, mayHitNode: identity.map { $0.nodeName != nil } ?? true
             ).warn()
+            await federation.warnOfCopies(afterRevoking: subject, named: identity, by: client)
             await federation.warnOfOtherTrustDomains(in: subject)
             if key != nil { await federation.warnIfFingerprintOfPartner(subject) }
         }
@@ -228,6 +230,7 @@ struct RevocationOptions: ParsableArguments {
             grants.warn()
             guard isRevoked else { return await Self.warnIfRevokedEverywhere(subject, by: client) }
             await client.remainders(after: .caller, of: placement).warn()
+            await federation.warnOfCopies(afterRevoking: subject, named: name, in: [placement], by: client)
             await federation.warnOfOtherTrustDomains(in: subject, placements: [placement])
         }
     }
@@ -248,6 +251,15 @@ struct RevocationOptions: ParsableArguments {
             ? "every node now stores it, in every jurisdiction, and every caller may list it"
             : "the directory's log and audit records now have it, and a revocation in a placement still holds"
         Console.complain("warning: this name has a tenant, and \(fact): use --placement for such names")
+    }
+
+    /// A revocation by key names nobody, unless its reason does.
+    private static func warnOfTenant(inReason reason: String, of name: String?) {
+        let words = reason.split(separator: " ").map(String.init)
+        guard !reason.isEmpty, (words + [name ?? ""]).contains(where: PrincipalPattern.namesTenant) else { return }
+        Console.complain(
+            "warning: every node stores the reason, in every jurisdiction, and every caller may list it: keep the "
+                + "names of tenants and their people out of reasons")
     }
 
     /// The list of the federation is fetched whole, so that the question does not carry the name.

@@ -1,5 +1,6 @@
 import Administration
 import ArgumentParser
+import Compliance
 import Files
 import FoundationEssentials
 import Glibc
@@ -80,7 +81,10 @@ struct SealCommand: ParsableCommand {
         @OptionGroup var node: SealOptions
         @Argument(help: "The seals to remove.") var names: [String]
 
-        func run() async throws { try node.show(await node.call(.remove, names)) }
+        func run() async throws {
+            try node.show(await node.call(.remove, names))
+            [RemainderRow].after(.seals).warn()
+        }
     }
 
     struct Rotate: AsyncParsableCommand {
@@ -89,7 +93,10 @@ struct SealCommand: ParsableCommand {
 
         @OptionGroup var node: SealOptions
 
-        func run() async throws { try node.show(await node.call(.rotate)) }
+        func run() async throws {
+            try node.show(await node.call(.rotate))
+            [RemainderRow].after(.seals).warn()
+        }
     }
 
     struct Rewrap: AsyncParsableCommand {

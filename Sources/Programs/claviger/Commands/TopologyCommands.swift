@@ -50,8 +50,8 @@ struct TopologyCommand: ParsableCommand {
                 let plan = try await file.plan(client, abandoning: change.abandon)
                 var scope = plan.scope
                 var unchecked = plan.unchecked
-                let before = try await client.describeFederation().placements.filter { $0.group != 0 }
-                let founded = before.map(\.name)
+                let before = try await client.describeFederation()
+                let founded = before.placements.filter { $0.group != 0 }.map(\.name)
                 let names = file.topology.placements.map(\.name)
                 var limit: [String]?
                 let result = try await plan.change.carryOut(within: change.wait, on: topology.federation.output) {
@@ -71,7 +71,9 @@ struct TopologyCommand: ParsableCommand {
                     result.notInForce = stored.notInForce + rules.notInForce
                     unchecked = stored.unchecked + rules.unchecked
                 }
-                if !result.diff.isEmpty { await client.remainders(afterApplying: file.topology, to: before).warn() }
+                if !result.diff.isEmpty {
+                    await client.remainders(afterApplying: file.topology, to: before, abandoning: change.abandon).warn()
+                }
                 if strict { try Self.requireAll(of: file.path, in: result, unchecked: unchecked) }
             }
         }

@@ -1,5 +1,7 @@
 import Administration
 import ClientAPI
+import Identity
+import Topology
 
 extension FederationOptions {
     /// Makes a change that takes access away, and names on standard error what may serve all the same. `name` is the
@@ -13,6 +15,20 @@ extension FederationOptions {
             let outcome = try await work(client)
             await client.remainders(after: change, of: name, partner: partner).warn()
             return outcome
+        }
+    }
+
+    /// Names the copies that go on although a partner's authority or node is revoked. `name` is the certificate's, if
+    /// it is known. Without `placements`, the partners of all count.
+    func warnOfCopies(
+        afterRevoking subject: String, named name: SPIFFEID?, in placements: [String]? = nil, by client: FailoverClient
+    ) async {
+        let own = try? identity().summary().identity?.trustDomain
+        guard name == nil || name?.trustDomain != own else { return }
+        for (placement, partner) in await partners(in: placements) {
+            let isItsNode = name?.trustDomain == partner.trustDomain && name?.nodeName != nil
+            guard isItsNode || partner.authorities.contains(where: { $0.keyFingerprint == subject }) else { continue }
+            await client.copies(sharedWith: partner.name, in: placement).warn()
         }
     }
 

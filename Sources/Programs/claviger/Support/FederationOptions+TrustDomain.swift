@@ -99,10 +99,10 @@ extension FederationOptions {
         return ". Nor is it that of a partner (\(Set(partners.map(\.trustDomain)).sorted().joined(separator: ", ")))"
     }
 
-    private typealias KnownPartner = (placement: String, partner: Claviger_V1_Partner)
+    typealias KnownPartner = (placement: String, partner: Claviger_V1_Partner)
 
     /// Leaves out the placements whose partners the caller cannot list now.
-    private func partners(in placements: [String]?) async -> [KnownPartner] {
+    func partners(in placements: [String]?) async -> [KnownPartner] {
         let found = try? await client().use { client -> [KnownPartner] in
             var names = placements ?? []
             if placements == nil { names = try await client.describeFederation().placements.map(\.name) }

@@ -1,5 +1,6 @@
 import Administration
 import ClientAPI
+import Compliance
 import KeyModel
 import ProgramSupport
 import Topology
@@ -21,13 +22,21 @@ extension FederationTopology {
 }
 
 extension FailoverClient {
-    /// The nodes that may go on with former operators or a former rule. `before` are the placements as they were.
-    func remainders(afterApplying topology: FederationTopology, to before: [Claviger_V1_Placement]) async
-        -> [RemainderRow]
-    {
-        guard !before.isEmpty else { return [] }
-        var remainders = await remaindersInFederation()
-        for former in before {
+    /// A node that was abandoned is no longer among those that are asked, so it is named by itself.
+    func remainders(afterRemovingNodes hasRemoved: Bool, abandoning nodes: [String]) async -> [RemainderRow] {
+        await remaindersInFederation(mayHitNode: hasRemoved) + .after(.abandonment(nodes))
+    }
+
+    /// The nodes that may go on with former operators or a former rule. `before` is the federation as it was.
+    func remainders(
+        afterApplying topology: FederationTopology, to before: Claviger_V1_DescribeFederationResponse,
+        abandoning nodes: [String]
+    ) async -> [RemainderRow] {
+        let placements = before.placements.filter { $0.group != 0 }
+        guard !placements.isEmpty else { return [] }
+        let hasRemoved = !Set(before.nodes.map(\.name)).isSubset(of: topology.nodes.map(\.name))
+        var remainders = await remainders(afterRemovingNodes: hasRemoved, abandoning: nodes)
+        for former in placements {
             guard let wanted = topology.placements.first(where: { $0.name == former.name }) else { continue }
             let isStricter =
                 wanted.maxStaleness < .milliseconds(former.maximumStalenessMilliseconds)

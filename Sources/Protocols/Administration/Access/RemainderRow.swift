@@ -1,12 +1,12 @@
 package import ClientAPI
-import Compliance
+package import Compliance
 import NIOCore
 import ProgramSupport
 
 /// Something that may still serve after access was taken away, as commands and the console show it.
 package struct RemainderRow: Encodable, Sendable {
     /// The kind of the row that stands for an answer which could not be had.
-    private static let unknownKind = "unknown"
+    fileprivate static let unknownKind = "unknown"
 
     package let kind: String
     @Nullable var subject: String?
@@ -41,6 +41,11 @@ package struct RemainderRow: Encodable, Sendable {
 }
 
 extension [RemainderRow] {
+    /// For a withdrawal whose remainders follow from no state, and have no dates.
+    package static func after(_ withdrawal: Withdrawal) -> Self {
+        Reach(now: 0).remainders(after: withdrawal).map(RemainderRow.init)
+    }
+
     /// Writes each to standard error.
     package func warn() {
         for row in self { Console.complain("note: \(row.text)") }
@@ -81,6 +86,12 @@ extension FailoverClient {
     /// What may still serve after a policy allows less. An empty name stands for the federation.
     package func remainders(afterPolicyOf placement: String) async -> [RemainderRow] {
         await placement.isEmpty ? remaindersInFederation() : remainders(after: .policy, of: placement)
+    }
+
+    /// The copies on both sides, after a revocation has cut the link to a partner that the placement still has.
+    package func copies(sharedWith partner: String, in placement: String) async -> [RemainderRow] {
+        let kinds = [Remainder.Kind.partner.rawValue, Remainder.Kind.copies.rawValue, RemainderRow.unknownKind]
+        return await remainders(after: .partner, of: placement, partner: partner).filter { kinds.contains($0.kind) }
     }
 
     /// What may still serve after a change of the directory. `endsCaller` adds what a caller may have kept of each

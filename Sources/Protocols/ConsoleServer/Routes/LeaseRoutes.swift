@@ -12,6 +12,7 @@ enum LeaseRoutes {
 
     private struct Revocation: Encodable {
         let awaitingRemoval: UInt32
+        let mayStillServe: [RemainderRow]?
     }
 
     private static let pageSize: UInt32 = 50
@@ -38,6 +39,7 @@ enum LeaseRoutes {
             throw ClientError(.invalidRequest, "name must have the form placement/tenant/MOUNT/creds/ROLE/SERIAL")
         }
         let answer = try await call.client.revokeLeases(in: name, wait: .seconds(5))
-        return Revocation(awaitingRemoval: answer.awaitingRemoval)
+        let left = answer.awaitingRemoval > 0 ? await call.client.remainders(after: .leases, of: name) : nil
+        return Revocation(awaitingRemoval: answer.awaitingRemoval, mayStillServe: left)
     }
 }

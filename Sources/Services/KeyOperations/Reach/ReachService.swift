@@ -36,6 +36,9 @@ package struct ReachService: Sendable {
                 addFacts(of: key, to: &reach, at: runtime, in: context)
             } else {
                 Self.addFacts(within: scope, for: change, to: &reach, from: runtime.view)
+                for key in Self.keysOfClusters(within: scope, for: change, in: runtime.view) {
+                    addClusters(of: key, to: &reach, at: runtime, in: context)
+                }
             }
             let withdrawal = try change.withdrawal(of: key)
             let holders = runtime.view.holders
@@ -71,8 +74,29 @@ package struct ReachService: Sendable {
     private func addFacts(of key: Key, to reach: inout Reach, at runtime: PlacementRuntime, in context: RequestContext)
     {
         reach.longestCacheAge = key.longestCacheAge(tenant: runtime.view.tenant(key.tenant))
-        reach.clusters = core.visibleClusterRecords(of: key, in: context).map(\.record)
         reach.publishedKeys = [key]
+        addClusters(of: key, to: &reach, at: runtime, in: context)
+    }
+
+    /// A caller who may not see the records still learns that something is left.
+    private func addClusters(
+        of key: Key, to reach: inout Reach, at runtime: PlacementRuntime, in context: RequestContext
+    ) {
+        let visible = core.visibleClusterRecords(of: key, in: context).map(\.record)
+        reach.clusters += visible
+        if visible.isEmpty { reach.hiddenClusters += runtime.view.clusterRecords(of: key).all }
+    }
+
+    /// The plugin of a cluster is a caller too.
+    private static func keysOfClusters(within scope: Scope, for change: Change, in view: KeyView) -> [Key] {
+        switch change {
+        case .caller, .policy:
+            let keys = view.resources(.all(.clusterRecords), limit: .max).compactMap {
+                view.key(attachedBy: $0.id)?.key
+            }
+            return keys.filter { $0.tenant == scope.tenant ?? $0.tenant }
+        default: return []
+        }
     }
 
     /// Only the changes that need them pay for reading the grants and the leases.

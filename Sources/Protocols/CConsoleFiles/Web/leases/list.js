@@ -3,6 +3,7 @@
 import { call } from "../lib/api.js";
 import { confirmChange } from "../lib/change.js";
 import { h } from "../lib/dom.js";
+import { sentence } from "../lib/format.js";
 import { principal } from "../lib/rights.js";
 import { refresh } from "../lib/router.js";
 import { pagedTable } from "../lib/table.js";
@@ -39,7 +40,7 @@ function end(row) {
 
 /** @param {Lease} row */
 async function revoke(row) {
-  /** @type {{awaitingRemoval: number} | undefined} */
+  /** @type {{awaitingRemoval: number, mayStillServe?: {text: string}[]} | undefined} */
   const result = await confirmChange({
     title: "Revoke this lease?",
     body: h("p", {}, "The account ", h("code", {}, row.account), " is removed, and its open sessions end."),
@@ -49,9 +50,9 @@ async function revoke(row) {
     run: () => call("leases/revoke", { name: row.name }),
   });
   if (!result) return;
-  toast(
-    result.awaitingRemoval > 0 ? "The lease has ended. Its account is not removed yet." : "The account is removed.",
-  );
+  const notes = result.mayStillServe?.map(({ text }) => sentence(text)) ?? [];
+  const ended = ["The lease has ended. Its account is not removed yet.", ...notes].join(" ");
+  toast(result.awaitingRemoval > 0 ? ended : "The account is removed.");
   refresh();
 }
 
