@@ -155,7 +155,11 @@ def test_a_library_makes_a_key_for_a_cartridge_and_finds_it_by_what_the_tape_hol
     read, listed, given = after_search(*map(batch_item, ["Get", "GetAttributeList", "GetAttributes"]))
     assert read == written.one(Tag.ResponsePayload)
     by_name_only = {"Alternative Name", "Extractable", "Random Number Generator"}
-    assert set(listed.values(Tag.AttributeName)) == set(names_of(given.all(Tag.Attribute))) | by_name_only
+    assert listed.values(Tag.AttributeName) == names_of(given.all(Tag.Attribute))
+    assert (
+        set(listed.values(Tag.AttributeName)) - set(names_of(client.attributes(read[Tag.UniqueIdentifier])))
+        == by_name_only
+    )
     values = {entry[Tag.AttributeName]: entry[Tag.AttributeValue] for entry in given.all(Tag.Attribute)}
     assert [values[word] for word in ("Fresh", "Lease Time", "State", "x-loads")] == [False, 3600, PRE_ACTIVE, 0]
     changes = [client.attribute("x-loads", 1), client.attribute("x-loaded", Date(2000))]

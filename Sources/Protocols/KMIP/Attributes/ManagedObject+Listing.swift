@@ -20,8 +20,13 @@ extension ManagedObject {
     /// PyKMIP's client fails on the Digest of KMIP 1.0, which has no Key Format Type.
     static func listsDigest(in version: KMIPVersion) -> Bool { version > .v10 }
 
-    /// What Get Attributes gives without names.
-    func listedAttributes(in version: KMIPVersion) -> [Attribute] {
+    /// What Get Attributes gives without names. PyKMIP's client sends one item in each message, so it never reaches an
+    /// object through the ID placeholder. Tape libraries do, and their profile expects all attributes.
+    func listedAttributes(in version: KMIPVersion, throughPlaceholder: Bool) -> [Attribute] {
+        parsableAttributes(in: version) + (throughPlaceholder ? attributesOfOtherClient(in: version) : [])
+    }
+
+    private func parsableAttributes(in version: KMIPVersion) -> [Attribute] {
         var tags = Self.listedTags
         if Self.listsDigest(in: version) { tags.append(.digest) }
         if version < .v20 { tags += Self.tagsListedInVersion1 }
@@ -36,14 +41,17 @@ extension ManagedObject {
     /// What Get Attribute List gives. Users of PyKMIP pass that list to Get Attributes, so it is complete only for an
     /// object of another client.
     func attributeNames(in version: KMIPVersion) -> [AttributeName] {
-        var found = listedAttributes(in: version)
-        let has = { (tag: TTLVTag) in instances(of: AttributeName(tag), in: version) }
-        let hasNewerParameters = has(.cryptographicParameters).contains(where: \.hasNewerParameters)
-        if hasNewerParameters || !Self.tagsOfOtherClients.flatMap(has).isEmpty {
-            found += (Self.unlistedTags + [.cryptographicParameters]).flatMap(has)
-        }
+        let found = parsableAttributes(in: version) + attributesOfOtherClient(in: version)
         var seen: Set<AttributeName> = []
         return found.map(\.name).filter { seen.insert($0).inserted }
+    }
+
+    /// What PyKMIP's client cannot parse, if the object has an attribute which that client cannot have set.
+    private func attributesOfOtherClient(in version: KMIPVersion) -> [Attribute] {
+        let has = { (tag: TTLVTag) in instances(of: AttributeName(tag), in: version) }
+        let parameters = has(.cryptographicParameters).filter(\.hasNewerParameters)
+        guard !parameters.isEmpty || !Self.tagsOfOtherClients.flatMap(has).isEmpty else { return [] }
+        return Self.unlistedTags.flatMap(has) + parameters
     }
 }
 

@@ -241,9 +241,11 @@ final class ItemCall: Sendable {
     private func attributes(_ names: [AttributeName], for caller: ObjectCaller) async throws -> [TTLVItem] {
         let withDigest = names.isEmpty ? ManagedObject.listsDigest(in: version) : names.contains { $0.tag == .digest }
         let object = try await objects.describe(objectID(), withDigest: withDigest, for: caller)
+        let hasNoID = try item.payload.optional(.uniqueIdentifier) == nil
         let found =
             names.isEmpty
-            ? object.listedAttributes(in: version) : names.flatMap { object.instances(of: $0, in: version) }
+            ? object.listedAttributes(in: version, throughPlaceholder: hasNoID)
+            : names.flatMap { object.instances(of: $0, in: version) }
         let items = found.map { $0.item(in: version) }
         return [object.identifier] + (version < .v20 ? items : [TTLVItem(.attributes, .structure(items))])
     }
