@@ -109,7 +109,8 @@ def make_with_keytool(signer, java):
     with (signer.folder / "java.cfg").open("a") as settings:
         settings.write("attributes(generate, *, *) = { CKA_TOKEN = true }\n")
         settings.write("attributes(generate, CKO_PRIVATE_KEY, *) = { CKA_SIGN = true }\n")
-    java("keytool", "-genkeypair", "-alias", "Release Key", "-keyalg", "RSA", "-keysize", "2048", "-dname", "CN=shop")
+    key = ["-providerName", "SunPKCS11-claviger", "-keyalg", "RSA", "-keysize", "2048"]
+    java("keytool", "-genkeypair", "-alias", "Release Key", "-dname", "CN=shop", *key)
 
 
 @pytest.mark.parametrize("make_key", [make_with_pkcs11_tool, make_with_keytool])
