@@ -48,7 +48,7 @@ extension KeyPairService {
             let visibility = core.access.visibility(of: runtime, by: .listKeys, in: context)
             guard let key = rows.key(labelled: PairLabel(label, of: name), in: scope.placement),
                 key.isListedPair(at: call.time), rows.label(of: key) == label,
-                visibility.shows(AccessTarget(key.name, tags: key.tags))
+                visibility.shows(AccessTarget(key))
             else {
                 try core.authorize(scope.target, call: &call)
                 return nil
