@@ -20,7 +20,7 @@ from grpc_calls import Connection, grpc, issue_identity, methods
 from kmip_messages import RSA, SIGN, Client, Enum, KMIPError, Tag, fields, name
 from kmip_site import HOLDERS, KMIPSite
 from pkcs11_site import CKO, Host, Refused, Token, build_sanitized
-from vault_logins import approle_method
+from vault_logins import AUDIENCE, ISSUER, Signer, approle_method, jwt_method
 from vault_site import ADMINISTRATOR, ALL_RIGHTS, VaultSite, principal
 
 from local_console import Console
@@ -254,6 +254,38 @@ def test_vault(tenant, rights):
     tenant.fill()
     assert_alike(before, ask())
     stranger.get(f"{KV_MOUNT}/data/layoffs").refused(403, "lacks the right readSecret")
+
+
+def test_logins_of_the_vault_api(tenant):
+    admin, issuer, forger = tenant.admin, Signer(), Signer()
+    account = {"name": "web", "audiences": AUDIENCE, "namespaces": ["shop"], "serviceAccounts": ["web"]}
+    documents = {
+        "approle": approle_method("web"),
+        "jwt": jwt_method(keys=issuer.pem),
+        "unsynced": jwt_method(jwksURL="http://127.0.0.1:1/keys"),
+        "kubernetes": {"type": "kubernetes", "issuer": ISSUER, "keys": [issuer.pem], "roles": [account]},
+        "cert": {"type": "cert", "roles": [{"name": "web", "identities": [OPERATOR]}]},
+    }
+    bodies = [{}, {"name": "web"}, {"role_id": "a"}, {"role_id": "a", "secret_id": "b"}, {"jwt": forger.sign()}]
+    texts = ["junk", forger.sign(), forger.service_account("shop", "web")]
+    bodies += [{"role": role, "jwt": text} for role in ("web", "other") for text in texts]
+    identities = [None, tenant.workload([])]
+
+    def ask() -> dict[str, Any]:
+        answers = {
+            f"{method} {body} {identity}": admin.login(method, body, identity=identity)
+            for method in documents
+            for body in bodies
+            for identity in identities
+        }
+        return {question: (answer.status, answer.body) for question, answer in answers.items()}
+
+    before = ask()
+    for method, document in documents.items():
+        admin.put_login(method, document)
+    assert_alike(before, ask())
+    assert {status for status, _ in before.values()} == {400, 403}
+    admin.login("jwt", {"role": "web", "jwt": issuer.sign()}).ok()
 
 
 # AWS

@@ -23,7 +23,7 @@ extension VaultCall {
                 return VaultReply(lease: issued.lease, secret: issued.secret.text)
             } catch let refusal as LoginRefusal {
                 if isConfirmed || !refusal.dependsOnRows {
-                    noteFailedAuthentication(refusal.message)
+                    noteFailedAuthentication(refusal.cause)
                     throw refusal.isDenial ? VaultError.denied(refusal.message) : VaultError.invalid(refusal.message)
                 }
                 try await confirmAnonymously(runtime)

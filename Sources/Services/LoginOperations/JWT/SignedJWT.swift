@@ -6,6 +6,7 @@ import StrictJSON
 package struct SignedJWT: Sendable {
     /// The issuer's clock may be ahead by so many seconds.
     private static let clockTolerance = 60.0
+    static let criticalHeadersRule = "the JWT has critical headers, which are not supported"
 
     private let header: JSON
     private let claims: JSON
@@ -27,12 +28,17 @@ package struct SignedJWT: Sendable {
         signedPart = parts[0] + [UInt8(ascii: ".")] + parts[1]
     }
 
+    var hasCriticalHeaders: Bool { header["crit"] != nil }
+
+    /// Whether it has the form of a Kubernetes token, whoever has signed it.
+    var claimsServiceAccount: Bool { claims["kubernetes.io"] != nil }
+
     /// The claims, if a key has signed them for the issuer and they are valid at `now`, in milliseconds since 1970.
     func verified(by keys: [IssuerKey], issuer: String, now: Int64) async throws(LoginRefusal) -> JWTClaims {
-        guard header["crit"] == nil else { throw LoginRefusal("the JWT has critical headers, which are not supported") }
-        guard !keys.isEmpty else { throw LoginRefusal("the login method has no keys yet: its keys must be synced") }
+        guard !hasCriticalHeaders else { throw .ofStranger(Self.criticalHeadersRule) }
+        guard !keys.isEmpty else { throw .ofStranger("the login method has no keys yet: its keys must be synced") }
         guard await isSigned(byOneOf: keys) else {
-            throw LoginRefusal("error verifying token signature: no key of the login method has signed the JWT")
+            throw .ofStranger("error verifying token signature: no key of the login method has signed the JWT")
         }
         guard let named = claims["iss"]?.text, NameRules.same(named, issuer) else {
             throw LoginRefusal("invalid issuer (iss) claim")

@@ -28,22 +28,29 @@ package struct LoginAttempt: Sendable {
 
 /// Why a login was refused. Anybody can cause one, so it has no audit record of its own.
 package struct LoginRefusal: Error {
-    /// It never contains a text that the caller has chosen.
+    /// What the caller is told. It never contains a text that the caller has chosen.
     package let message: String
+    /// What the node reports to its operators, who may know which methods exist.
+    package var cause: String
     /// Whether Vault answers that permission is denied, and not that the request is wrong.
     package var isDenial = false
     /// Whether a more recent replica might decide otherwise.
     package var dependsOnRows = true
+    /// Whether the caller has proved nothing, and so must not learn whether the method exists.
+    var isOfStranger = false
 
-    init(_ message: String) { self.message = message }
+    init(_ message: String) {
+        self.message = message
+        cause = message
+    }
 
-    static func malformed(_ message: String) -> LoginRefusal {
+    static func ofStranger(_ message: String) -> LoginRefusal {
         var refusal = LoginRefusal(message)
-        refusal.dependsOnRows = false
+        refusal.isOfStranger = true
         return refusal
     }
 
-    static func missing(_ field: String) -> LoginRefusal { malformed("missing \(field)") }
+    static func missing(_ field: String) -> LoginRefusal { ofStranger("missing \(field)") }
 }
 
 /// A caller whose proof fits a role.

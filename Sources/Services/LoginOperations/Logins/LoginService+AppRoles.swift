@@ -92,7 +92,7 @@ extension LoginService {
             let (role, generation) = try role(record.role, of: method, at: runtime),
             generation == record.roleGeneration,
             NameRules.same(attempt.roleID, try Self.id(of: role, generation: generation, in: method.name, of: tenant))
-        else { throw LoginRefusal("invalid role or secret ID") }
+        else { throw LoginRefusal.ofStranger("invalid role or secret ID") }
         return ProvenCaller(
             role: role, roleGeneration: generation, subject: "secret id \(SecretDigest.accessor(of: digest))",
             metadata: record.metadata + [(Self.roleNameKey, role.name)], countedSecretID: counted == nil ? nil : name)

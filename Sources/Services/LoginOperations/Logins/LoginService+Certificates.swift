@@ -9,17 +9,17 @@ extension LoginService {
         -> ProvenCaller
     {
         guard let certificate = attempt.certificate else {
-            throw LoginRefusal.malformed("client certificate must be supplied, on a connection to the node itself")
+            throw LoginRefusal.ofStranger("client certificate must be supplied, on a connection to the node itself")
         }
         let names = [certificate.identity, certificate.fingerprint]
         guard !names.contains(where: { core.access.isRevoked($0, at: runtime) }) else {
-            throw LoginRefusal("the client certificate is revoked")
+            throw LoginRefusal.ofStranger("the client certificate is revoked")
         }
         // The authority of a jurisdiction can give any name, so its names count only in placements that allow it.
         if let jurisdiction = certificate.jurisdiction,
             runtime.view.placement?.placement.allowedJurisdictions.contains(jurisdiction) != true
         {
-            throw LoginRefusal("the placement does not accept certificates of this jurisdiction's authority")
+            throw LoginRefusal.ofStranger("the placement does not accept certificates of this jurisdiction's authority")
         }
         for candidate in method.definition.roles where attempt.role.isEmpty || attempt.role == candidate.name {
             guard candidate.identities.contains(where: { $0.matches(certificate.identity) }),
@@ -30,6 +30,6 @@ extension LoginService {
                 metadata: [("cert_name", role.name), ("identity", Self.printable(certificate.identity))],
                 certificate: names)
         }
-        throw LoginRefusal("invalid certificate: no such role names the identity of the client certificate")
+        throw LoginRefusal.ofStranger("invalid certificate: no such role names the identity of the client certificate")
     }
 }

@@ -9,16 +9,22 @@ extension LoginService {
     {
         guard !attempt.role.isEmpty else { throw LoginRefusal.missing("role") }
         guard !attempt.jwt.isEmpty else { throw LoginRefusal.missing("jwt") }
+        guard let jwt = SignedJWT(attempt.jwt) else {
+            throw LoginRefusal.ofStranger("the JWT is malformed or unsigned")
+        }
+        let definition = method.definition
+        let claims: JWTClaims
+        do throws(LoginRefusal) {
+            claims = try await jwt.verified(
+                by: definition.keys + method.fetchedKeys, issuer: definition.issuer, now: core.wallClock())
+        } catch {
+            throw error.by(definition.kind)
+        }
+        // Only a caller whom the issuer vouches for learns which roles exist.
         guard let (role, generation) = try role(attempt.role, of: method, at: runtime) else {
             throw LoginRefusal("invalid role name: the role could not be found")
         }
-        let definition = method.definition
         do throws(LoginRefusal) {
-            guard let jwt = SignedJWT(attempt.jwt) else {
-                throw LoginRefusal.malformed("the JWT is malformed or unsigned")
-            }
-            let claims = try await jwt.verified(
-                by: definition.keys + method.fetchedKeys, issuer: definition.issuer, now: core.wallClock())
             guard claims.values("aud").contains(where: { role.audiences.has($0) }) else {
                 throw LoginRefusal("invalid audience (aud) claim: it does not match an audience of the role")
             }
@@ -32,9 +38,7 @@ extension LoginService {
             }
             return caller
         } catch {
-            var refusal = error
-            refusal.isDenial = definition.kind == .kubernetes
-            throw refusal
+            throw error.by(definition.kind)
         }
     }
 
@@ -72,6 +76,15 @@ extension LoginService {
             ("service_account_name", printable(name)), ("service_account_namespace", printable(namespace)),
             ("service_account_uid", printable(claims.text("/kubernetes.io/serviceaccount/uid") ?? "")),
         ]
+    }
+}
+
+extension LoginRefusal {
+    /// Vault's method for Kubernetes denies what the others call wrong.
+    fileprivate func by(_ kind: LoginMethod.Kind) -> LoginRefusal {
+        var refusal = self
+        refusal.isDenial = kind == .kubernetes
+        return refusal
     }
 }
 

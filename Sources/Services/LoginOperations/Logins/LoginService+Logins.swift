@@ -13,7 +13,7 @@ extension LoginService {
     ) async throws -> IssuedToken {
         while true {
             guard let method = try method(attempt.method, of: tenant, at: runtime) else {
-                throw LoginRefusal("the namespace has no such login method")
+                throw attempt.concealing(.ofStranger("the namespace has no such login method"))
             }
             let caller = try await prove(attempt, by: method, at: runtime)
             let principal = try TenantPrincipal(.role, named: caller.role.name, of: tenant)
@@ -34,10 +34,14 @@ extension LoginService {
     private func prove(_ attempt: LoginAttempt, by method: StoredLoginMethod, at runtime: PlacementRuntime)
         async throws -> ProvenCaller
     {
-        switch method.definition.kind {
-        case .approle: try proveSecretID(attempt, by: method, at: runtime)
-        case .jwt, .kubernetes: try await proveJWT(attempt, by: method, at: runtime)
-        case .cert: try proveCertificate(attempt, by: method, at: runtime)
+        do {
+            return switch method.definition.kind {
+            case .approle: try proveSecretID(attempt, by: method, at: runtime)
+            case .jwt, .kubernetes: try await proveJWT(attempt, by: method, at: runtime)
+            case .cert: try proveCertificate(attempt, by: method, at: runtime)
+            }
+        } catch let refusal as LoginRefusal {
+            throw attempt.concealing(refusal)
         }
     }
 
