@@ -286,6 +286,33 @@ def test_what_the_servers_refuse_does_not_succeed(sides, sound):
     assert not differences, "\n".join(differences)
 
 
+def key_to_delete(side: Caller, name: str) -> None:
+    new_key(side, name)
+    side.post(f"transit/keys/{name}/config", {"deletion_allowed": True}).ok()
+
+
+# Faults that no single wrong value of a field expresses.
+ODD_REQUESTS = [
+    *(Sound("transit/encrypt/aes", {"plaintext": text}) for text in ("====", "YQ=a", "YQ===", "YWJj=")),
+    Sound("transit/encrypt/aes", {"batch_input": [{"plaintext": TEXT}], "context": {}}),
+    Sound("transit/hmac/aes", {"input": TEXT, "hash_algorithm": "sha2-512", "algorithm": "word"}),
+    Sound("transit/random/8", {"bytes": "word"}),
+    Sound("transit/keys/NAME/", method="DELETE", before=key_to_delete),
+    Sound("secret/data/NAME/", method="DELETE", before=new_secret),
+    Sound("secret/data/NAME?version=word", method="DELETE", before=new_secret),
+    Sound("secret/data/kept?version=1&version=2", method="GET"),
+    Sound("sys/mounts/tuned/tune", {"token_type": "batch"}),
+    Sound("sys/mounts/tuned/tune", {"user_lockout_config": {"lockout_threshold": "3"}}),
+]
+
+
+@pytest.mark.parametrize("odd", ODD_REQUESTS, ids=str)
+def test_an_odd_request_is_refused_as_by_vault(sides, odd):
+    ours, _, vault = sides
+    assert is_refused(send(vault, odd, odd.fields, Fault()))
+    send(ours, odd, odd.fields, Fault()).refused(400)
+
+
 def test_a_request_for_help_does_nothing(sides):
     for side in sides:
         side.delete("secret/metadata/kept?help=1")

@@ -38,6 +38,11 @@ struct VaultParametersTests {
         #expect(["null", "empty", "flag", "absent"].map(given.isBlank) == [true, true, false, false])
     }
 
+    @Test(arguments: ["====", "YQ=a", "YQ===", "YWJj=", "YWJj====", "Y===", "YQ==YQ=="])
+    func `misplaced padding is not base64`(text: String) throws {
+        #expect(throws: VaultError.self) { try parameters(#"{"a": "\#(text)"}"#).bytes("a") }
+    }
+
     @Test(arguments: [#"{"a": canary}"#, #"["canary"]"#, #"{"a": "canary"}"#, #"{"canary": 1, "canary": 2}"#])
     func `no error quotes the body`(body: String) throws {
         let error = #expect(throws: VaultError.self) { try parameters(body).integer("a") }

@@ -88,10 +88,7 @@ final class VaultRequest: IncomingCall {
         if let caller { try await admit(caller, with: services) }
         let hasBody = head.target.method == .write || head.target.method == .patch
         let parameters = hasBody ? try VaultParameters(parsing: body) : VaultParameters(query: head.target.query)
-        // A slash at the end is often all that is left of a variable without a value.
-        guard !hasBody || !head.target.endsInSlash else {
-            throw VaultError.invalid("cannot write to a path ending in '/'")
-        }
+        if hasBody { try head.target.refuseFolder() }
         guard head.target.query.allSatisfy({ $0.name != "help" || $0.value.isEmpty }) else {
             throw VaultError.invalid("help on paths is not supported: see docs/reference/vault-api.md")
         }

@@ -15,6 +15,7 @@ extension VaultCall {
     func createLease() async throws -> VaultReply {
         // The answer to a HEAD has no body, so nobody would get the password.
         guard request.exchange.request.method != .HEAD else { throw VaultError.unsupportedMethod }
+        try head.target.refuseFolder()
         let token = try caller().token
         let path = try mount().path
         let account: LeasedAccount

@@ -48,6 +48,7 @@ extension VaultCall {
     }
 
     func deleteCurrentVersion() async throws -> VaultReply {
+        try head.target.refuseFolder()
         _ = try await services.secrets.delete(nil, of: secretName(), idempotencyKey: idempotencyKey(), in: context)
         return .noContent
     }
@@ -96,9 +97,7 @@ extension VaultCall {
     }
 
     private func readSecretVersion() async throws -> SecretReading {
-        guard !head.target.endsInSlash || self[capture: "path"].isEmpty else {
-            throw VaultError.invalid("a path that ends in '/' is a folder, which has no value")
-        }
+        if !self[capture: "path"].isEmpty { try head.target.refuseFolder() }
         let version = try unsignedNumber("version", in: parameters) ?? 0
         return try await services.secrets.read(secretName(), version: version, in: context)
     }

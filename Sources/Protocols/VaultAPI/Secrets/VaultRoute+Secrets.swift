@@ -14,7 +14,7 @@ extension VaultRoute {
         VaultRoute(.patch, "data/*path", name: "patchSecret", action: .updateSecret, fields: .secretData) {
             try await $0.patchSecret()
         },
-        VaultRoute(.delete, "data/*path", name: "deleteSecret", action: .deleteSecret) {
+        VaultRoute(.delete, "data/*path", name: "deleteSecret", action: .deleteSecret, fields: .secretData) {
             try await $0.deleteCurrentVersion()
         },
         VaultRoute(.read, "subkeys/*path", name: "readSubkeys", action: .readSecret) { try await $0.readSubkeys() },

@@ -63,6 +63,7 @@ extension VaultCall {
                 idempotencyKey: idempotencyKey(), context: context)
             return .noContent
         }
+        try VaultFields.tuning.check(parameters)
         let change = try MountRequest(parameters, config: parameters)
         _ = try await services.mounts.tune(
             path, of: caller.tenant, in: caller.placement, request: String(decoding: request.body, as: UTF8.self),

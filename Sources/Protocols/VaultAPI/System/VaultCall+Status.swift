@@ -57,7 +57,9 @@ extension VaultCall {
     }
 
     private func status(named name: String) throws(VaultError) -> HTTPResponseStatus? {
-        guard let code = try parameters.integer(name) else { return nil }
+        // Here Vault takes the first value of a repeated name.
+        let first = head.target.query.filter { $0.name == name }.prefix(1)
+        guard let code = try VaultParameters(query: Array(first)).integer(name) else { return nil }
         guard (200...599).contains(code) else { throw .invalid("\(name) must be a status from 200 to 599") }
         return HTTPResponseStatus(statusCode: code)
     }

@@ -20,6 +20,7 @@ struct TransitItems {
         }
         // The items do not inherit a padding, so it would be lost without a word.
         try parameters.requireOAEP()
+        try VaultFields.besideBatch.check(parameters)
         guard !batch.isEmpty else { throw .invalid("missing batch input to process") }
         guard batch.count <= TransitService.maximumBatchItems else {
             throw .invalid("batch_input has more than \(TransitService.maximumBatchItems) items: split the request")

@@ -60,6 +60,7 @@ extension VaultCall {
     }
 
     func deleteKey() async throws -> VaultReply {
+        try head.target.refuseFolder()
         try await transit.delete(transitKeyName(), idempotencyKey: idempotencyKey(), in: context)
         return .noContent
     }

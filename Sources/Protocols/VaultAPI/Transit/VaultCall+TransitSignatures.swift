@@ -44,7 +44,8 @@ extension VaultCall {
         let items = try TransitItems(of: parameters)
         try parameters.refuseBlank("algorithm")
         let results = try await transit.hmac(
-            items.read(Self.input(of:)), hash: hashAlgorithm(), version: parameters.version("key_version") ?? 0,
+            items.read(Self.input(of:)), hash: hashAlgorithm(preferring: "algorithm"),
+            version: parameters.version("key_version") ?? 0,
             with: transitKeyName(), in: context)
         return try items.reply(results) { ["hmac": .string(VersionedText.text(of: $0))] }
     }
@@ -54,7 +55,8 @@ extension VaultCall {
         try parameters.refuseBlank("algorithm")
         let isHex = try isHexadecimal(byDefault: true)
         let sum = try await transit.digest(
-            of: Self.input(of: parameters), hash: hashAlgorithm(), tenant: caller.tenant, placement: caller.placement,
+            of: Self.input(of: parameters), hash: hashAlgorithm(preferring: "algorithm"), tenant: caller.tenant,
+            placement: caller.placement,
             in: context)
         return .data(JSON(["sum": .string(isHex ? Hexadecimal.encode(sum) : sum.base64)]))
     }
@@ -99,10 +101,11 @@ extension VaultCall {
         }
     }
 
-    /// The path comes before `hash_algorithm`, and that before the older field `algorithm`.
-    private func hashAlgorithm() throws(VaultError) -> DigestAlgorithm {
+    /// The path comes first, then the field that Vault reads at this route, and then the other one.
+    private func hashAlgorithm(preferring field: String = "hash_algorithm") throws(VaultError) -> DigestAlgorithm {
         let names = [
-            self[capture: "algorithm"], try parameters.text("hash_algorithm"), try parameters.text("algorithm"),
+            self[capture: "algorithm"], try parameters.text(field), try parameters.text("hash_algorithm"),
+            try parameters.text("algorithm"),
         ]
         guard let name = names.compactMap(\.self).first(where: { !$0.isEmpty }) else { return .sha256 }
         guard let algorithm = DigestAlgorithm(rawValue: name) else {

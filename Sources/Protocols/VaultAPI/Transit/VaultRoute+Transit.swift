@@ -31,7 +31,7 @@ extension VaultRoute {
         use("verify/:key/*algorithm", name: "verify", action: .verify, fields: .signature) { try await $0.verify() },
         use("hmac/:key/*algorithm", name: "hmac", action: .generateMac) { try await $0.hmac() },
         use("hash/*algorithm", name: "hash", action: .generateRandom) { try await $0.hash() },
-        use("random/*options", name: "random", action: .generateRandom) { try await $0.random() },
+        use("random/*options", name: "random", action: .generateRandom, fields: .random) { try await $0.random() },
     ]
 
     private static func use(

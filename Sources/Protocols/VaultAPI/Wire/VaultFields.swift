@@ -29,7 +29,8 @@ struct VaultFields: Sendable, ExpressibleByDictionaryLiteral {
             case .list: _ = try parameters.texts(name)
             case .object: _ = try parameters.object(name)
             case .unsupported:
-                guard try parameters.text(name) == "" else {
+                if case .object(let members) = parameters[name], members.isEmpty { continue }
+                guard parameters.isBlank(name) else {
                     throw .invalid("\(name) is not supported: leave it empty")
                 }
             }
@@ -54,7 +55,14 @@ extension VaultFields {
         "hybrid_key_type_pqc": .text, "external_key_ref": .unsupported,
     ]
     static let rotation: Self = ["managed_key_name": .text, "managed_key_id": .text, "external_key_ref": .unsupported]
-    static let encryption: Self = ["type": .text, "convergent_encryption": .flag, "iv": .unsupported]
+    static let encryption: Self = [
+        "type": .text, "convergent_encryption": .flag, "iv": .unsupported, "plaintext": .text,
+    ]
+    /// The fields that the items of a batch replace.
+    static let besideBatch: Self = [
+        "ciphertext": .text, "input": .text, "context": .text, "nonce": .text, "associated_data": .text,
+    ]
+    static let random: Self = ["bytes": .number, "source": .text]
     static let signature: Self = [
         "prehashed": .flag, "signature_algorithm": .text, "marshaling_algorithm": .text, "salt_length": .text,
         "context": .text, "signature": .text, "hmac": .text, "cmac": .unsupported, "mac_length": .number,
@@ -64,9 +72,10 @@ extension VaultFields {
     static let newToken: Self = ["no_default_policy": .flag, "lease": .duration, "entity_alias": .unsupported]
     static let capabilities: Self = ["path": .list, "token": .text, "namespace": .text]
     static let mount: Self = ["plugin_name": .text, "plugin_version": .text]
+    static let tuning: Self = ["token_type": .unsupported, "user_lockout_config": .unsupported]
     /// The `config` of a new mount, and a tuning.
     static let mountConfiguration: Self = [
-        "force_no_cache": .flag, "token_type": .text, "plugin_version": .unsupported,
+        "force_no_cache": .flag, "token_type": .text, "plugin_name": .text, "plugin_version": .unsupported,
         "identity_token_key": .unsupported,
     ]
 }

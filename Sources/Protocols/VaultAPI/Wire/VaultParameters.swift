@@ -31,8 +31,13 @@ package struct VaultParameters: Sendable {
         }
     }
 
+    /// As in Vault, a repeated name has a list of values, so a field that takes one value refuses it.
     package init(query: [(name: String, value: String)]) {
-        json = .object(query.map { ($0.name, .string($0.value)) })
+        json = .object(
+            query.map { field in
+                let values = query.filter { $0.name == field.name }.map { JSON.string($0.value) }
+                return (field.name, values.count == 1 ? values[0] : .array(values))
+            })
     }
 
     /// Throws unless the value is an object. `name` says in the error what it is.
@@ -174,13 +179,13 @@ package struct VaultParameters: Sendable {
 extension [UInt8] {
     /// Reads standard base64 with its padding, and skips line breaks.
     init?(base64 text: some StringProtocol) {
-        var encoded = Data(text.utf8)
-        var data = Data(base64Encoded: encoded)
-        if data == nil {
-            encoded.removeAll { $0 == UInt8(ascii: "\n") || $0 == UInt8(ascii: "\r") }
-            data = Data(base64Encoded: encoded)
-        }
-        guard let data else { return nil }
+        var encoded = [UInt8](text.utf8)
+        encoded.removeAll { $0 == UInt8(ascii: "\n") || $0 == UInt8(ascii: "\r") }
+        // Foundation makes some bytes of a text with misplaced padding.
+        let padding = encoded.drop { $0 != UInt8(ascii: "=") }
+        guard encoded.count % 4 == 0, padding.count <= 2, padding.allSatisfy({ $0 == UInt8(ascii: "=") }),
+            let data = Data(base64Encoded: Data(encoded))
+        else { return nil }
         self.init(data)
     }
 

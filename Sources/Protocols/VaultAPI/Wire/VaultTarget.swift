@@ -17,7 +17,7 @@ package struct VaultTarget: Sendable {
     /// The path behind `/v1/`. No segment is empty, `.` or `..`, and none has a slash or a control character.
     package let segments: [String]
     package let endsInSlash: Bool
-    /// In their order. Of a repeated name, the first counts.
+    /// In their order, with repeated names.
     package let query: [(name: String, value: String)]
 
     /// `path` and `query` are percent-encoded, and `path` begins with `/v1/`.
@@ -30,6 +30,15 @@ package struct VaultTarget: Sendable {
     }
 
     package var path: String { segments.joined(separator: "/") }
+
+    /// Throws for a slash at the end, which is often all that is left of a variable without a value.
+    func refuseFolder() throws(VaultError) {
+        guard endsInSlash else { return }
+        let isWrite = method == .write || method == .patch
+        throw .invalid(
+            isWrite ? "cannot write to a path ending in '/'" : "a path that ends in '/' is a folder: name an item in it"
+        )
+    }
 
     private static func method(_ method: HTTPMethod, list: String?) throws(VaultError) -> VaultMethod {
         switch method {
