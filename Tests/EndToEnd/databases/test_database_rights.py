@@ -92,7 +92,7 @@ def test_rights_that_come_from_a_role_count_in_mariadb(vault_site):
         assert shop.program().start().metric("missing_rights") == 0
 
 
-@pytest.mark.parametrize(
+without_the_right_to_end_sessions = pytest.mark.parametrize(
     ("engine", "revocation"),
     [
         (MariaDB, f"REVOKE CONNECTION ADMIN ON *.* FROM {ADMINISTRATOR};"),
@@ -100,6 +100,22 @@ def test_rights_that_come_from_a_role_count_in_mariadb(vault_site):
     ],
     ids=["mariadb", "postgresql"],
 )
+
+
+@without_the_right_to_end_sessions
+def test_an_account_is_locked_although_its_session_keeps_the_lock_of_the_program(vault_site, engine, revocation):
+    with engine() as database, Shop(vault_site, database) as shop:
+        database.sql(revocation)
+        shop.program().start()
+        account = shop.lease()
+        with database.session(account.user, account.password, database.take_lock(account.prefix)):
+            shop.caller.post("sys/leases/revoke", {"lease_id": account.lease, "sync": False})
+            wait_for("the account is locked", lambda: not shop.works(account))
+            assert database.is_locked(account.prefix) and shop.leases() == {account.user: "ended"}
+        assert shop.await_equality(account.prefix) == set()
+
+
+@without_the_right_to_end_sessions
 def test_an_account_whose_sessions_cannot_be_ended_is_dropped_and_its_lease_stays(vault_site, engine, revocation):
     with engine() as database, Shop(vault_site, database) as shop:
         database.sql(revocation)

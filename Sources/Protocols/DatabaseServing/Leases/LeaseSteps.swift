@@ -164,6 +164,16 @@ package struct LeaseSteps {
         let retryKey: String
     }
 
+    /// The only step that needs no lock: it confirms nothing, and an ended lease never runs again.
+    func lockOutEnded(among work: [Claviger_V1_DatabaseWork], on session: any DatabaseSession, names: AccountNames)
+        throws(DatabaseError)
+    {
+        let ended = work.filter { $0.step == .remove && names.contains($0.account) }
+            .map { Removal(account: $0.account, retryKey: $0.leaseID) }
+        var failed: Set<String> = []
+        _ = try attempt(ended, as: .remove, failed: &failed, session.lockOut)
+    }
+
     /// Returns the accounts that are gone. All are locked out first, because a drop may wait for a table. An account
     /// whose lockout has failed is dropped all the same, after the others.
     private func remove(

@@ -88,7 +88,7 @@ package actor LeaseWorker {
         let waiting = try await source.work(
             wait: isSweepDue ? .zero : Self.waitForWork, skipping: steps.skippedLeases(at: .now))
         monitor.noteContact(with: .federation)
-        guard !waiting.isEmpty || isSweepDue, try session.lock("leases \(names.prefix)") else { return }
+        guard !waiting.isEmpty || isSweepDue, try takeLock(on: session, names: names, for: waiting) else { return }
 
         var steps = self.steps
         defer { self.steps = steps }
@@ -101,6 +101,18 @@ package actor LeaseWorker {
             throw error
         }
         try session.unlock()
+    }
+
+    /// Any account can hold the lock, and the administrator may lack the right to end its session.
+    private func takeLock(on session: any DatabaseSession, names: AccountNames, for work: [Claviger_V1_DatabaseWork])
+        throws(DatabaseError) -> Bool
+    {
+        do {
+            return try session.lock("leases \(names.prefix)")
+        } catch {
+            if error.kind == .refused { try steps.lockOutEnded(among: work, on: session, names: names) }
+            throw error
+        }
     }
 
     private func registeredNames(on session: any DatabaseSession) async throws -> AccountNames {
