@@ -5,7 +5,6 @@ extension Assessment {
     var accessTables: [Report.Table] {
         [roles, statements, grantList, limits, principals, rights, uses, credentials]
             + [secretRights, loginRoles, issuedTokens, databaseRoles, leaseList, kmipBindings, partnerAuthorities]
-            + [revokedNames]
     }
 
     var namedStatements: [(name: String, statement: PolicyStatement)] {

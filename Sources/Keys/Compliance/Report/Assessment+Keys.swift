@@ -3,7 +3,7 @@ import KeyModel
 /// What keys are made of, how old they are, and how they ended.
 extension Assessment {
     var keyTables: [Report.Table] {
-        [keyList, retiredVersions, releasedKeys, secretList, secretSchedules, secretRules, stillServing]
+        [keyList, retiredVersions, releasedKeys, secretList, secretSchedules, secretRules]
     }
     var inventoryTables: [Report.Table] { [algorithms, hierarchy, objectedKeys] }
 

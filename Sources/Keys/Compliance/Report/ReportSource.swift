@@ -84,6 +84,13 @@ package struct ReportSource: Sendable {
             case .access: assessment.accessTables
             case .cryptoInventory: assessment.inventoryTables
             }
+        // The columns of CSV follow the order of the tables, so those that came after version 0.3 stand last.
+        let later: [Report.Table] =
+            switch kind {
+            case .keys: [assessment.stillServing]
+            case .access: [assessment.revokedNames]
+            case .residency, .cryptoInventory: []
+            }
         let topics = Topic.allCases.filter { $0.kinds.contains(kind) }
         let checks = Check.allCases.filter { check in topics.contains { $0.checks.contains(check) } }
         let count = checks.reduce(0) { $0 + assessment.findings[$1] }
@@ -103,7 +110,8 @@ package struct ReportSource: Sendable {
                 ("keyCount", .count(assessment.keys.count)), ("secretCount", .count(assessment.secrets.count)),
                 ("findingCount", .count(count)), ("partial", .flag(isPartial)),
             ],
-            tables: [assessment.findingTable(of: checks), assessment.controlTable(of: topics)] + own + [settings],
+            tables: [assessment.findingTable(of: checks), assessment.controlTable(of: topics)] + own + [settings]
+                + later,
             findingCount: count)
     }
 }
