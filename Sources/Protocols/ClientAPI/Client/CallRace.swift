@@ -36,8 +36,8 @@ final class CallRace {
     private var round = 0
     private var running: [(number: UInt64, link: NodeLink)] = []
     private var attempts: UInt64 = 0
-    /// The nodes at which an attempt has failed.
-    private var tried: Set<ClientEndpoint> = []
+    /// The nodes at which an attempt has failed, and how many probes each had answered at its first failure.
+    private var tried: [ClientEndpoint: Int] = [:]
     private var timers: [Scheduled<Void>] = []
     private var lastStatus: GRPCStatus?
     /// The latest refusal of each node that has not failed otherwise since, the most recent last.
@@ -120,8 +120,10 @@ final class CallRace {
     }
 
     private func standing(of link: NodeLink) -> AttemptTime.Standing {
-        guard tried.contains(link.endpoint) else { return .untried }
-        return link.isAvoided && candidates.contains { !$0.isAvoided } ? .lost : .slow
+        guard let probes = tried[link.endpoint] else { return .untried }
+        // A slow node is avoided again after each of its attempts, so only the probes tell it from a lost one.
+        let isSilent = link.isAvoided && link.answeredProbes == probes
+        return isSilent && candidates.contains { !$0.isAvoided } ? .lost : .slow
     }
 
     /// Asks one more node beside each slow one, never more than two at a time, as soon as the budget allows it.
@@ -153,7 +155,7 @@ final class CallRace {
             core.noteAnswer(from: link, on: request.route)
             finish(.success(message))
         case .failure(let status):
-            tried.insert(link.endpoint)
+            if tried[link.endpoint] == nil { tried[link.endpoint] = link.answeredProbes }
             let verdict = AttemptVerdict(status, to: request)
             if let trace = request.trace, let name = status.metadata[ErrorMetadata.code],
                 let code = ClientError.Code(rawValue: name)

@@ -13,6 +13,8 @@ final class NodeLink {
     private let trustDomain: String
     private var failures = 0
     private var probe: Scheduled<Void>?
+    /// How many probes the node has answered. It runs if this grows, however many of its calls take too long.
+    private(set) var answeredProbes = 0
 
     init(
         endpoint: ClientEndpoint, configuration: ClientConfiguration, eventLoop: any EventLoop
@@ -81,6 +83,7 @@ final class NodeLink {
             scheduleProbe()
         } else {
             failures = 0
+            answeredProbes += 1
         }
     }
 

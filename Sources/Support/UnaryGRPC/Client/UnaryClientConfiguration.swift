@@ -23,7 +23,7 @@ package enum UnaryTarget: Sendable {
 
 /// Limits and times of a client.
 package struct UnaryClientConfiguration: Sendable {
-    /// TCP, TLS and the server's SETTINGS together. After handshakes that took longer, it doubles up to four times that.
+    /// TCP, TLS and the server's SETTINGS together. It doubles after a late handshake, to four times this at most.
     package var connectTimeout = TimeAmount.seconds(2)
     /// Wait after the first failed connect; doubles, with full jitter, up to `maximumBackoff`.
     package var initialBackoff = TimeAmount.milliseconds(50)

@@ -33,4 +33,20 @@ import Testing
         #expect(answer.key.name.hasPrefix("eu-"))
         #expect((4...20).contains(federation.keyCalls.reduce(0, +)))
     }
+
+    @Test func `a slow holder gets more time although the others refuse at once`() async throws {
+        let federation = try await FakeFederation()
+        let client = try await federation.patientClient {
+            $0.attemptTimeout = .seconds(2)
+            // A probe then outlasts the pause between two rounds, and is answered during the next attempt.
+            $0.avoidance = .seconds(2)
+        }
+        federation.nodes[0].workingTime.withLock { $0 = .milliseconds(2500) }
+        federation.set(1, .noLeader)
+        federation.set(2, .noLeader)
+
+        let answer = try await client.createKey("eu/acme/orders", timeout: .seconds(60))
+
+        #expect(answer.key.name == "eu-1")
+    }
 }
