@@ -47,9 +47,15 @@ struct TypedArgumentsTests {
         #expect(misspelling(in: line) == "'-\(name)' needs two dashes: write '--\(name)'")
     }
 
-    @Test(arguments: ["check --signature s -hsah x", "check --signature s -2h", "-hash", "help -hash", "-help-hidden"])
+    @Test(arguments: ["check --signature s -hsah x", "check --signature s -2h", "-hash", "-help-hidden"])
     func `no other word with the letter h is a call for help`(line: String) {
         #expect(misspelling(in: line)?.contains("is not an option of this command") == true)
+    }
+
+    @Test func `the command for help takes no such word either`() throws {
+        let ending = try #require(throws: (any Error).self) { try typed("help -hash").command(of: Tool.self) }
+
+        #expect(Tool.exitCode(for: ending) == .validationFailure)
     }
 
     @Test(arguments: ["-h", "-help", "check -h", "check -help", "check --help", "check -hash x --help", "help check"])
