@@ -263,7 +263,7 @@ struct KeyKindOptions: ParsableArguments {
 
 /// The generation that a change expects; 0 for any.
 struct KeyGeneration: ParsableArguments {
-    @Option(help: "Refuses the change if the key has changed since this generation.")
+    @Option(help: "Refuses the change if the key has changed since this generation. 0 accepts any.")
     var generation: UInt64 = 0
 }
 

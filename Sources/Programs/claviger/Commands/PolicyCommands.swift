@@ -272,7 +272,7 @@ struct PolicyDelete: ParsableArguments {
 
 /// The generation that a change expects; 0 for any.
 struct PolicyGeneration: ParsableArguments {
-    @Option(help: "Refuses the change if the policy has changed since this generation.")
+    @Option(help: "Refuses the change if the policy has changed since this generation. 0 accepts any.")
     var generation: UInt64 = 0
 }
 
