@@ -112,6 +112,34 @@ def test_a_strict_apply_fails_until_the_policy_is_in_force(site):
     assert site.claviger("topology", "apply", file, "--strict").text == f"the federation matches {file}\n"
 
 
+def test_a_plan_claims_no_match_for_a_placement_that_hides_its_rule(site):
+    may_apply = {"statements": [statement("apply", "allow", ["planner"], ["applyTopology", "readCluster"])]}
+    (site.folder / "apply.yaml").write_text(json.dumps(may_apply), encoding="utf-8")
+    site.claviger("federation", "policy", "put", "apply", "apply.yaml")
+    issue(site, f"{PEOPLE}/planner", "planner")
+    line = ["topology.yaml", "--identity", "planner"]
+
+    plan = insist(site, "topology", "plan", *line)
+
+    assert "may differ from topology.yaml:\nNOT CHECKED: placements.eu" in plan.text
+    assert len(site.json("topology", "plan", *line)["notChecked"]) == 1
+    assert site.claviger("topology", "apply", *line, "--strict", check=False).code == 1
+
+
+def test_the_removal_of_a_partner_says_what_it_could_not_check(site):
+    blind = statement("blind", "forbid", ["remover"], ["listKeys"])
+    document = {"statements": [statement("remove", "allow", ["remover"], ["putPolicy"]), blind]}
+    (site.folder / "remover.yaml").write_text(json.dumps(document), encoding="utf-8")
+    site.claviger("policy", "put", "eu", "remover", "remover.yaml")
+    issue(site, f"{PEOPLE}/remover", "remover")
+    site.claviger("ca", "init", "--dir", "bank", "--trust-domain", "bank.example")
+    site.claviger("partner", "add", "eu", "bank", "bank/ca.pem")
+
+    removal = site.claviger("partner", "remove", "eu", "bank", "--identity", "remover")
+
+    assert "the publications of eu were not checked: permissionDenied" in removal.stderr
+
+
 def test_a_plan_names_a_waiting_rule_and_a_missing_quorum(federation):
     federation.claviger("approval", "keygen", "ann.key")
     federation.claviger("approval", "configure", "eu", "--required", "1", "--approver", f"{PEOPLE}/ann=ann.key.pub")

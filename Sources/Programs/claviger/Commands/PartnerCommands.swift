@@ -122,13 +122,18 @@ struct PartnerCommand: ParsableCommand {
                 + ["Policies can give use and describeKey to names such as spiffe://\(row.trustDomain)/workload/*."]
             try partner.federation.output.item(row, text: lines.joined(separator: "\n"))
             for warning in warnings { Console.complain("WARNING: \(warning)") }
+            if revoked == nil {
+                Invocation.notify("the revocation list could not be read, so an authority may be revoked")
+            }
             if former == nil, reply.changed { await warnOfEarlierPublications() }
         }
 
         /// Publications outlast the removal of their partner.
         private func warnOfEarlierPublications() async {
-            let all = try? await partner.federation.use { try await $0.publications(in: partner.placement) }
-            let resumed = (all ?? []).count { $0.partner == partner.name && $0.state == "active" }
+            let all = await PartialNotice.lookUp("publications", of: partner.placement) {
+                try await partner.federation.use { try await $0.publications(in: partner.placement) }
+            }
+            let resumed = all.count { $0.partner == partner.name && $0.state == "active" }
             guard resumed > 0 else { return }
             Console.complain(
                 "WARNING: earlier publications let \(partner.name) pull \(resumed.counted("key")) again: see "
@@ -216,8 +221,12 @@ struct PartnerCommand: ParsableCommand {
         private func warnings(by client: FailoverClient) async -> [String] {
             let name = partner.name
             let placement = partner.placement
-            let publications = (try? await client.publications(in: placement)) ?? []
-            let subscriptions = (try? await client.subscriptions(in: placement)) ?? []
+            let publications = await PartialNotice.lookUp("publications", of: placement) {
+                try await client.publications(in: placement)
+            }
+            let subscriptions = await PartialNotice.lookUp("subscriptions", of: placement) {
+                try await client.subscriptions(in: placement)
+            }
             let unwiped = publications.count {
                 $0.partner == name && $0.delivered.count > $0.declaredWipes.count + $0.attestedWipes.count
             }

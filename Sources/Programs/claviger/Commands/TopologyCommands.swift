@@ -47,9 +47,8 @@ struct TopologyCommand: ParsableCommand {
         func run() async throws {
             let file = try topology.read()
             try await topology.federation.reconfigure { client in
-                let plan = try await file.plan(client, abandoning: change.abandon)
+                let plan = try await file.plan(client, abandoning: change.abandon, isPatient: strict)
                 var scope = plan.scope
-                var unchecked = plan.unchecked
                 let before = try await client.describeFederation()
                 let founded = before.placements.filter { $0.group != 0 }.map(\.name)
                 let names = file.topology.placements.map(\.name)
@@ -67,21 +66,22 @@ struct TopologyCommand: ParsableCommand {
                     try await policies.store()
                     guard !plan.change.isEmpty else { return }
                     let stored = try await policies.plan()
-                    let rules = await HeldBackRules(among: names.filter(founded.contains), by: client)
-                    result.notInForce = stored.notInForce + rules.notInForce
-                    unchecked = stored.unchecked + rules.unchecked
+                    let rules = await HeldBackRules(
+                        among: names.filter(founded.contains), by: client, isPatient: strict)
+                    result.notInForce = stored.leftOut + rules.notInForce
+                    result.notChecked = stored.notChecked + rules.notChecked
                 }
                 if !result.diff.isEmpty {
                     await client.remainders(afterApplying: file.topology, to: before, abandoning: change.abandon).warn()
                 }
-                if strict { try Self.requireAll(of: file.path, in: result, unchecked: unchecked) }
+                if strict { try Self.requireAll(of: file.path, in: result) }
             }
         }
 
-        private static func requireAll(of path: String, in result: FederationChange, unchecked: [String]) throws {
-            let open = result.shortfalls + Set(unchecked).sorted().map { "NOT CHECKED: placement \($0)" }
+        private static func requireAll(of path: String, in result: FederationChange) throws {
+            let open = result.shortfalls
             guard !open.isEmpty else { return }
-            let lines = ["\(path) is applied only in part, so run the command again when this is settled:"] + open
+            let lines = ["\(path) may be in force only in part, so run the command again when this is settled:"] + open
             throw CommandFailure(lines.joined(separator: "\n  "))
         }
 
@@ -120,8 +120,6 @@ private struct TopologyFile {
         var change: FederationChange
         /// Nodes of 0.2 give none.
         let scope: Claviger_V1_TopologyScope?
-        /// The placements that have not told whether their rule is in force.
-        var unchecked: [String] = []
     }
 
     /// The fields that the directory does not store.
@@ -132,7 +130,7 @@ private struct TopologyFile {
     let topology: FederationTopology
 
     /// Asks what the file would change.
-    func plan(_ client: FailoverClient, abandoning: [String] = []) async throws -> Plan {
+    func plan(_ client: FailoverClient, abandoning: [String] = [], isPatient: Bool = false) async throws -> Plan {
         let plan: FederationChange.Answer
         do throws(ClientError) {
             plan = try await client.applyTopology(text, dryRun: true, repeats: true, abandoning: abandoning)
@@ -148,9 +146,9 @@ private struct TopologyFile {
             change: FederationChange(plan, file: path, policies: policies), scope: plan.hasScope ? plan.scope : nil)
         // While there is something to apply, the directory's rules may not be those of the file.
         guard found.change.isEmpty else { return found }
-        let rules = await HeldBackRules(among: topology.placements.map(\.name), by: client)
+        let rules = await HeldBackRules(among: topology.placements.map(\.name), by: client, isPatient: isPatient)
         found.change.notInForce += rules.notInForce
-        found.unchecked = rules.unchecked
+        found.change.notChecked += rules.notChecked
         return found
     }
 }

@@ -46,6 +46,8 @@ struct FederationChange: Encodable {
     private(set) var notDone: [String]
     /// What the file says and the federation does not do, although no step would change that.
     var notInForce: [String]
+    /// What the file says and a placement has not shown, so that it may be in force or not.
+    var notChecked: [String]
     /// Whether no quorum has confirmed the directory from which the node has planned.
     private(set) var unconfirmed: Bool
 
@@ -54,6 +56,7 @@ struct FederationChange: Encodable {
         diff = plan.diff + policies.lines
         notDone = plan.unawaitedSteps
         notInForce = policies.notInForce
+        notChecked = policies.notChecked
         unconfirmed = plan.unconfirmed
         obstacles = plan.obstacles
         steps = obstacles.isEmpty && plan.steps.contains(where: \.waits) ? plan.steps.map(\.text) : []
@@ -79,7 +82,10 @@ struct FederationChange: Encodable {
     var isEmpty: Bool { diff.isEmpty && steps.isEmpty }
 
     /// A line for each part of the file that applying it leaves open.
-    var shortfalls: [String] { notDone.map(Self.line(ofNotDone:)) + notInForce.map { "NOT IN FORCE: \($0)" } }
+    var shortfalls: [String] { notDone.map(Self.line(ofNotDone:)) + doubts }
+
+    /// Those of the lines that are about no step.
+    private var doubts: [String] { notInForce.map { "NOT IN FORCE: \($0)" } + notChecked.map { "NOT CHECKED: \($0)" } }
 
     private var text: String {
         guard !isEmpty else {
@@ -87,7 +93,8 @@ struct FederationChange: Encodable {
             if shortfalls.isEmpty {
                 return unconfirmed ? "one node knows of no difference from \(file)" : "the federation matches \(file)"
             }
-            return (["there is nothing to apply, but the federation differs from \(file):"] + shortfalls)
+            let verb = notDone.isEmpty && notInForce.isEmpty ? "may differ" : "differs"
+            return (["there is nothing to apply, but the federation \(verb) from \(file):"] + shortfalls)
                 .joined(separator: "\n")
         }
         let numbered = steps.enumerated().map { "  \($0.offset + 1). \($0.element)" }
@@ -119,7 +126,11 @@ struct FederationChange: Encodable {
         try await finally(&done)
         done.applied = true
         done.unconfirmed = false
-        if output.format == .json || !isEmpty { try output.item(done, text: "applied") }
+        // The plan and the steps have named the rest.
+        let found = done.doubts.filter { !doubts.contains($0) }
+        if output.format == .json || !isEmpty {
+            try output.item(done, text: (found + ["applied"]).joined(separator: "\n"))
+        }
         return done
     }
 

@@ -1,21 +1,22 @@
 import Administration
 import ClientAPI
 import NIOCore
-import ProgramSupport
 
 /// The placements that keep a stricter rule than the directory has for them, until their approvers agree.
 struct HeldBackRules {
     private(set) var placements: [String] = []
-    /// The placements that have not answered this operator. That is no reason to stop: a topology may be what mends them.
-    private(set) var unchecked: [String] = []
+    /// A sentence for each placement that has not answered. That stops nothing: a topology may be what mends it.
+    private(set) var notChecked: [String] = []
 
-    /// Asks the placements, and warns of each that holds its rule back or does not tell.
-    init(among names: [String], by client: FailoverClient) async {
+    /// Asks the placements, and warns of each that holds its rule back.
+    ///
+    /// - Parameter isPatient: whether a placement has the command's whole timeout, instead of 2 s.
+    init(among names: [String], by client: FailoverClient, isPatient: Bool) async {
         typealias Answer = (name: String, result: Result<Claviger_V1_ApprovalsResponse, ClientError>)
         let answers = await withTaskGroup(of: Answer.self) { group in
             for name in names {
                 group.addTask {
-                    let result = await Self.ask(name, by: client)
+                    let result = await Self.ask(name, by: client, timeout: isPatient ? nil : .seconds(2))
                     return (name, result)
                 }
             }
@@ -27,8 +28,7 @@ struct HeldBackRules {
                 answer.warn(about: name)
                 if answer.ruleHeldBack { placements.append(name) }
             case .failure(let error):
-                Console.complain("warning: it is not known whether placement \(name) has adopted its rule: \(error)")
-                unchecked.append(name)
+                notChecked.append("placements.\(name): it is not known whether its rule waits for approvers: \(error)")
             }
         }
     }
@@ -38,11 +38,11 @@ struct HeldBackRules {
         placements.map { "placements.\($0): a looser maxStaleness or servePlaintextAt waits for its approvers" }
     }
 
-    private static func ask(_ placement: String, by client: FailoverClient) async
+    private static func ask(_ placement: String, by client: FailoverClient, timeout: TimeAmount?) async
         -> Result<Claviger_V1_ApprovalsResponse, ClientError>
     {
         do {
-            return .success(try await client.listApprovals(placement: placement, timeout: .seconds(2)))
+            return .success(try await client.listApprovals(placement: placement, timeout: timeout))
         } catch {
             // A release without approvals holds nothing back.
             return error.code == .unsupported ? .success(.init()) : .failure(error)

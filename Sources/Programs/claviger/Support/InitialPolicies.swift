@@ -23,8 +23,13 @@ struct InitialPolicies {
         var lines: [String] = []
         /// A sentence for each placement that has policies already, which differ from the topology's.
         var notInForce: [String] = []
-        /// The placements that have not shown their policies.
-        var unchecked: [String] = []
+        /// The placements that have no policy, and so get that of the topology.
+        var bare: [String] = []
+        /// A sentence for each placement that has not shown its policies.
+        var notChecked: [String] = []
+
+        /// As `notInForce`, for a plan that is made after `store`. A restore keeps that from storing a policy.
+        var leftOut: [String] { notInForce + bare.map { "placements.\($0).policy: it is not stored" } }
     }
 
     /// An error becomes a line, too: the topology may be what mends a placement that does not answer this operator.
@@ -37,6 +42,7 @@ struct InitialPolicies {
                 let stored = known.contains(placement) ? try await client.listPolicies(placement: placement) : []
                 if stored.isEmpty {
                     plan.lines.append("+ \(policy)")
+                    plan.bare.append(placement)
                 } else if let difference = PolicyDifference.between(text, and: stored.map { ($0.name, $0.document) }) {
                     plan.notInForce.append(
                         "placements.\(placement).policy: \(difference). Only a placement without policies gets it: "
@@ -44,7 +50,7 @@ struct InitialPolicies {
                 }
             } catch {
                 plan.lines.append("? \(policy), if it has none yet; \(error)")
-                plan.unchecked.append(placement)
+                plan.notChecked.append("placements.\(placement).policy: the placement has not shown its policies")
             }
         }
         return plan

@@ -12,4 +12,19 @@ package enum PartialNotice {
     package static func accompany<List>(about subject: String, _ list: () async throws -> List) async rethrows -> List {
         try await FailoverClient.$onPartialList.withValue({ give(about: subject) }, operation: list)
     }
+
+    /// The entries on which a command's warnings rest. A failure does not fail the command, but gives a notice, so
+    /// that nobody takes the lack of a warning for a check.
+    package static func lookUp<Entry>(_ subject: String, of scope: String, _ list: () async throws -> [Entry]) async
+        -> [Entry]
+    {
+        let partial = "only the \(subject) of \(scope) that policies let you see were checked"
+        do {
+            return try await FailoverClient.$onPartialList.withValue(
+                { Invocation.notify(partial, once: true) }, operation: list)
+        } catch {
+            Invocation.notify("the \(subject) of \(scope) were not checked: \(error)")
+            return []
+        }
+    }
 }
