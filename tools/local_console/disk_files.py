@@ -36,7 +36,9 @@ class DiskFiles:
                 with contextlib.closing(http.client.HTTPConnection(console)) as connection:
                     connection.request(method, path, body, {"authorization": self.headers.get("authorization", "")})
                     response = connection.getresponse()
-                    return response.status, dict(response.getheaders()), response.read()
+                    # In one spelling, or a header that this server replaces would be sent twice.
+                    headers = {name.lower(): value for name, value in response.getheaders()}
+                    return response.status, headers, response.read()
 
             def _answer(self, status: int, headers: dict[str, str], body: bytes) -> None:
                 self.send_response(status)
