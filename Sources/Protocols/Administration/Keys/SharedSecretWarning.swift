@@ -8,8 +8,12 @@ package enum SharedSecretWarning {
         let command: String
         let operations: String
         switch KeyPurpose(rawValue: purpose) {
-        case .keyAgreement: (command, operations) = ("agree", "DeriveSharedSecret")
-        case .encapsulation: (command, operations) = ("decapsulate", "Encapsulate and Decapsulate")
+        case .keyAgreement:
+            command = "agree"
+            operations = "DeriveSharedSecret"
+        case .encapsulation:
+            command = "decapsulate"
+            operations = "Encapsulate and Decapsulate"
         default: return nil
         }
         let text = "with a second version of \(name), `claviger \(command)` and gRPC calls must name the version"
