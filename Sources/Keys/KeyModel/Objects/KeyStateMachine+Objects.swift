@@ -102,7 +102,7 @@ extension KeyStateMachine {
         return predecessor
     }
 
-    /// The replaced key without its Names. Its replacement must not escape the policies or the custody that it is under.
+    /// The replaced key without its Names. Its replacement must not escape its policies or its custody.
     private static func retired<Table: KeyTable>(
         _ replaced: ReplacedObject, by successor: Key, in table: inout Table
     ) throws(Refusal) -> Key {

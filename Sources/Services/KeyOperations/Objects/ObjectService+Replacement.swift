@@ -6,8 +6,8 @@ package import ServiceCore
 
 /// Replaces an AES key by a new one, which takes over its Names and its tags.
 extension ObjectService {
-    /// Requires `tagKey` on the key and `createKey` on its replacement. `plan` gets the key and the replacement's id. It
-    /// runs again if another write came first. `receivers` gives the principals to which the tenant's keys can leave.
+    /// Requires `tagKey` on the key and `createKey` on its replacement. `plan` gets the key and the replacement's id.
+    /// It runs again if another write came first. `receivers` gives the principals that can get the tenant's keys.
     package func replace(
         _ id: String, for caller: ObjectCaller, among receivers: (PlacementRuntime) throws(KMSError) -> [String],
         plan: (ManagedObject, KeyID) throws(KMSError) -> ObjectReplacement

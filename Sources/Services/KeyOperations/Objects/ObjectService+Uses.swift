@@ -34,7 +34,8 @@ extension ObjectService {
                 return KMSError(reason: KMSError.Reason(obstacle), message)
             }
             let request = try input(object)
-            let (cipher, plaintext) = (request.cipher, request.data)
+            let cipher = request.cipher
+            let plaintext = request.data
             var drawnIV: [UInt8]?
             if let aes = cipher.aes, aes.iv == nil { drawnIV = try core.randomBytes(aes.mode.ivSize) }
             let iv = cipher.aes?.iv ?? drawnIV ?? []
