@@ -106,13 +106,15 @@ without_the_right_to_end_sessions = pytest.mark.parametrize(
 def test_an_account_is_locked_although_its_session_keeps_the_lock_of_the_program(vault_site, engine, revocation):
     with engine() as database, Shop(vault_site, database) as shop:
         database.sql(revocation)
-        shop.program().start()
+        program = shop.program().start()
         account = shop.lease()
         with database.session(account.user, account.password, database.take_lock(account.prefix)):
             shop.caller.post("sys/leases/revoke", {"lease_id": account.lease, "sync": False})
             wait_for("the account is locked", lambda: not shop.works(account))
             assert database.is_locked(account.prefix) and shop.leases() == {account.user: "ended"}
         assert shop.await_equality(account.prefix) == set()
+        # It has said so at its start and after the session's end, and not at each attempt in between.
+        assert program.log().count("the database is served") == 2
 
 
 @without_the_right_to_end_sessions

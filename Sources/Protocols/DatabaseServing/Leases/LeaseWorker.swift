@@ -23,6 +23,8 @@ package actor LeaseWorker {
     /// When the registration had last changed, as this program knows.
     private var registeredAt: Int64?
     private var lacksRights = false
+    /// While this is so, a connection alone does not mean that the database is served.
+    private var isLockRefused = false
     private var nextSweep = ContinuousClock.now
 
     package nonisolated var unownedExecutor: UnownedSerialExecutor { executor.asUnownedSerialExecutor() }
@@ -76,7 +78,7 @@ package actor LeaseWorker {
         let session = try self.session ?? driver.connect()
         self.session = session
         try session.requirePrimary()
-        monitor.noteContact(with: .database)
+        if !isLockRefused { monitor.noteContact(with: .database) }
         // No sweep may judge by the accounts of another server, and a twin may have changed the roles.
         if isSweepDue { self.names = nil }
         let names = try await registeredNames(on: session)
@@ -108,9 +110,13 @@ package actor LeaseWorker {
         throws(DatabaseError) -> Bool
     {
         do {
-            return try session.lock("leases \(names.prefix)")
+            let isTaken = try session.lock("leases \(names.prefix)")
+            isLockRefused = false
+            monitor.noteContact(with: .database)
+            return isTaken
         } catch {
-            if error.kind == .refused { try steps.lockOutEnded(among: work, on: session, names: names) }
+            isLockRefused = error.kind == .refused
+            if isLockRefused { try steps.lockOutEnded(among: work, on: session, names: names) }
             throw error
         }
     }
