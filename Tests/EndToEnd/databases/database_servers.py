@@ -162,6 +162,8 @@ class PostgreSQL(Database):
 
     def upgrade(self) -> None:
         """Moves the data to the newest version with pg_upgrade, and starts that."""
+        # PostgreSQL 15.20 gives columns the option pg_attver, which 18.6 refuses to restore.
+        self.sql("UPDATE pg_attribute SET attoptions = NULL WHERE attoptions IS NOT NULL;")
         self.server.send_signal(signal.SIGINT)
         wait_for("PostgreSQL has shut down", lambda: not (self.folder / "data/postmaster.pid").exists())
         self.server.kill()
