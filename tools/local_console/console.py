@@ -20,6 +20,7 @@ from local_federation.waiting import PATIENCE_SECONDS
 @dataclass(frozen=True)
 class Reply:
     status: int
+    # The names are in lower case.
     headers: dict[str, str]
     body: bytes
 
@@ -92,7 +93,8 @@ class Console:
         try:
             connection.request(method, path, body=body, headers=dict(headers))
             response = connection.getresponse()
-            return Reply(response.status, dict(response.getheaders()), response.read())
+            answered = {name.lower(): value for name, value in response.getheaders()}
+            return Reply(response.status, answered, response.read())
         finally:
             connection.close()
 
