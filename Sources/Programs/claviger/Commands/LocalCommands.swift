@@ -169,7 +169,7 @@ struct LocalOptions: ParsableArguments {
             return try federation()
         }
         let path = try layout.provideStandardTopology()
-        Console.progress("the topology is \(path); to change the federation, edit it and run this command again")
+        Console.complain("the topology is \(path); to change the federation, edit it and run this command again")
         return try LocalFederation(topologyPath: path, layout: layout)
     }
 
