@@ -89,7 +89,10 @@ class Tenant:
                 "SetAlias": {"name": f"{scope}/alias", "key": f"{scope}/aes"},
                 "RegisterDatabase": {"name": f"{scope}/orders/config/db", "server_marks": ["mark"], **database},
                 "PutSecretRule": {"scope": scope, "name": "web", "length": 32, "alphabet": "abcdefghijklmnop"},
-                "SetLimit": {"placement": "eu", "limit": {"scope": "key", "subject": f"{scope}/aes", "rate": 1000}},
+                "SetLimit": {
+                    "placement": "eu",
+                    "limit": {"scope": "key", "subject": f"{scope}/aes", "rate": 1000, "burst": 1000},
+                },
             }.items():
                 answer = operator.call(method, "fill", request)
                 assert answer.outcome == "ok", (method, answer)
@@ -152,7 +155,7 @@ def filled(message: Any, subject: str, scope: str) -> dict[str, Any]:
             request[field.name] = texts[field.name]
         elif field.name in ("plaintext", "input", "value") and field.type == field.TYPE_BYTES:
             request[field.name] = b'{"a": "b"}'
-        elif field.name in ("length", "rate"):
+        elif field.name in ("length", "rate", "burst"):
             request[field.name] = 32
     return request
 
@@ -325,9 +328,9 @@ def test_aws(tenant, rights):
             answers[operation] = str(failure.value).replace(key, "KEY").replace(alias, "ALIAS").replace(alias[6:], "A")
         return answers
 
-    for key, unknown in [(key_id, other_id(key_id)), ("alias/alias", "alias/other")]:
+    for key, unknown in [(key_id, other_id(key_id)), ("alias/alias", "alias/missing")]:
         for ciphertext, of_none in [(sealed, of_unknown_key(sealed)), (b"junk", b"junk")]:
-            present, absent = ask(key, "alias/alias", ciphertext), ask(unknown, "alias/other", of_none)
+            present, absent = ask(key, "alias/alias", ciphertext), ask(unknown, "alias/missing", of_none)
             assert "AccessDenied" in present["Encrypt"]
             assert_alike(absent, present)
 

@@ -43,6 +43,9 @@ extension VaultCall {
         guard let mount = try services.mounts.mount(holding: cleaned, of: caller.tenant, at: caller.runtime) else {
             return met(Capability.requirements(ofFixedPath: segments), on: tenant, by: caller)
         }
+        // A right on other keys of the tenant must not show that this mount exists.
+        guard mount.isBuiltIn || services.mounts.isShown(mount, of: caller.tenant, at: caller.runtime, in: context)
+        else { return [] }
         let rest = Array(segments.dropFirst(mount.path.split(separator: "/").count))
         guard let route = rest.first else { return [] }
         switch (mount.engine, route) {
