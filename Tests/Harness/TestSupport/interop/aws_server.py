@@ -10,6 +10,7 @@ import logging
 import secrets
 import sys
 from pathlib import Path
+from unittest.mock import patch
 
 from moto import settings
 from moto.core import DEFAULT_ACCOUNT_ID
@@ -41,7 +42,9 @@ def new_key():
 
 def new_replicas():
     """Returns the two ARNs of a multi-Region key."""
-    key = kms.create_key(None, "ENCRYPT_DECRYPT", "SYMMETRIC_DEFAULT", "", None, multi_region=True)
+    # moto's own ID for such a key is longer than that of AWS, and does not fit into moto's ciphertexts.
+    with patch("moto.kms.models.generate_key_id", return_value=f"mrk-{secrets.token_hex(16)}"):
+        key = kms.create_key(None, "ENCRYPT_DECRYPT", "SYMMETRIC_DEFAULT", "", None, multi_region=True)
     return [key.arn, kms.replicate_key(key.id, "eu-central-1").arn]
 
 
