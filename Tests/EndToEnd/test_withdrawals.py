@@ -26,7 +26,7 @@ def test_a_placement_refuses_a_name_that_only_it_has_revoked(vault):
     assert json.loads(revoked.stdout)["changed"] and "every node" not in revoked.stderr
     assert "is revoked in placement eu" in site.claviger(encrypt, stdin=b"a", check=False).stderr
     assert not is_valid(own_token) and not is_valid(child)
-    vault.login("cert", identity=identity).refused(400, "revoked")
+    vault.login("cert", identity=identity).refused(400, "invalid certificate")
     refused("UnrecognizedClient", kms.list_keys)
     assert not site.json(f"policy explain {key} --principal {ann} --action encrypt")["allowed"]
     assert (ann, "left") in [(row["subject"], row["reason"]) for row in site.json("ca revoked --placement eu")]

@@ -1,8 +1,10 @@
 import Administration
 import ArgumentParser
 import ClientAPI
+import Compliance
 import Files
 import KeyModel
+import NIOCore
 import ProgramSupport
 import Topology
 
@@ -189,8 +191,13 @@ struct PolicyPut: ParsableArguments {
         let document = try TextFile.read(file, limit: Self.limit)
         let policy = try await federation.use { client in
             if strict { try await check(document, placement: placement, by: client) }
+            let allowedNothing = await isKnownToAllowNothing(before: document, placement: placement, by: client)
             let policy = try await put(document, placement: placement, by: client)
-            if PolicyRow.mayTakeAccessAway(policy) { await client.remainders(afterPolicyOf: placement).warn() }
+            guard PolicyRow.mayTakeAccessAway(policy) else { return policy }
+            // A forbid stops grants too, so they outlast only the end of a permission.
+            let onlyAddsForbids = allowedNothing || policy.generation == 1
+            let remainders = await client.remainders(afterPolicyOf: placement)
+            remainders.filter { !onlyAddsForbids || $0.kind != Remainder.Kind.grants.rawValue }.warn()
             return policy
         }
         PolicyRow.warn(of: [policy])
@@ -204,6 +211,16 @@ struct PolicyPut: ParsableArguments {
         try federation.output.item(
             PolicyRow(policy),
             text: "\(placement.unlessEmpty ?? "federation") \(policy.name): generation \(policy.generation)")
+    }
+
+    /// Only a successor without permissions makes that likely enough to be worth a call.
+    private func isKnownToAllowNothing(before document: String, placement: String, by client: FailoverClient) async
+        -> Bool
+    {
+        guard !placement.isEmpty, PolicyRow.onlyForbids(document),
+            let former = try? await client.getPolicy(placement: placement, name: name, timeout: .seconds(2))
+        else { return false }
+        return PolicyRow.onlyForbids(former.document)
     }
 
     /// A node of 0.2 takes the words of a later release for mistakes, and cannot name the remedy.

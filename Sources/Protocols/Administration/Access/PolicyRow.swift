@@ -25,6 +25,12 @@ package struct PolicyRow: Encodable {
         return policy.statements.contains { $0.effect == .forbid }
     }
 
+    /// Whether a document can be read, and allows nothing.
+    package static func onlyForbids(_ document: String) -> Bool {
+        let policy = try? PolicyDocument.parseShown(document, name: "policy")
+        return policy?.statements.allSatisfy { $0.effect == .forbid } ?? false
+    }
+
     /// Whether a document names a tenant, in a selector or in a principal. False for one that cannot be read.
     package static func namesTenant(_ document: String) -> Bool {
         let statements = (try? PolicyDocument.parse(document, name: "policy"))?.statements ?? []
