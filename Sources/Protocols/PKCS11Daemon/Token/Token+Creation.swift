@@ -41,7 +41,7 @@ extension Token {
         guard let name = settings.shownName(containing: new.name(ending: idempotencyKey.prefix(8))) else {
             throw TokenError(
                 new.label.isEmpty ? CKR_TEMPLATE_INCOMPLETE : CKR_ATTRIBUTE_VALUE_INVALID,
-                "the pair needs a free name that matches the daemon's --keys: give such a CKA_LABEL, or a pattern with *"
+                "the pair needs a free name within the daemon's --keys: give such a CKA_LABEL, or a pattern with *"
             )
         }
         return try await create(new, named: name, idempotencyKey: unusedKey, by: deadline)
