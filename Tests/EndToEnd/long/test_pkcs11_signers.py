@@ -77,7 +77,9 @@ def test_certutil_makes_a_request_and_imports_the_certificates(signer, sanitized
     (signer.folder / "pin").write_text(PIN)
     (signer.folder / "noise").write_bytes(bytes(64))
     signer.run("certutil", "-N", "-d", ".", "--empty-password")
-    signer.run("modutil", "-dbdir", ".", "-add", "claviger", "-libfile", signer.module, "-force")
+    signer.run(
+        "modutil", "-dbdir", ".", "-add", "claviger", "-libfile", signer.module, "-mechanisms", "FRIENDLY", "-force"
+    )
     certutil("-R", "-z", "noise", "-s", "CN=shop.example", "-o", "request.der", "-k", *kind)
     own = signer.certify(x509.load_der_x509_csr((signer.folder / "request.der").read_bytes()))
     chain = [signer.root.certificate, signer.issuer.certificate, own]
