@@ -11,13 +11,14 @@ PLAINTEXT = {"plaintext": "YQ=="}
 
 
 def warnings(vault: Caller, effect: str, who: str, actions: list[str], **selectors: dict[str, object]) -> str:
-    """Stores one statement about the tenant with --strict, and returns what the command says on standard error."""
+    """Stores one statement about the tenant with --strict, and returns its standard error without the notes."""
     kind, name = who.split("/")
     statement = {"id": "rule", "effect": effect, "principals": [principal(vault.tenant, name, kind)]}
     statement |= {field: {"tenant": vault.tenant, **selector} for field, selector in selectors.items()}
     file = vault.site.folder / f"policy-{secrets.token_hex(4)}.yaml"
     file.write_text(json.dumps({"statements": [{**statement, "actions": actions}]}), encoding="utf-8")
-    return vault.site.claviger(f"policy put eu {vault.tenant} {file} --strict").stderr
+    said = vault.site.claviger(f"policy put eu {vault.tenant} {file} --strict").stderr
+    return "\n".join(line for line in said.splitlines() if not line.startswith("note: "))
 
 
 def test_a_name_for_a_mount_keeps_its_meaning_and_gets_a_warning(vault):

@@ -32,7 +32,8 @@ WRONG_VALUES: dict[str, list[Any]] = {
 BYTE_ORDER_MARK = b"\xef\xbb\xbf"
 WRONG_BODIES = [b"{", b"[]", b"a=b", b'{"a": 1,}', BYTE_ORDER_MARK + b"{}"]
 SIGNERS = ["ed25519", "ecdsa-p256", "rsa-2048"]
-NAMES = (f"n{number}" for number in itertools.count())
+# Threads share it, which a generator does not allow.
+NUMBERS = itertools.count()
 
 
 def new_key(side: Caller, name: str) -> None:
@@ -207,7 +208,7 @@ def faults(sound: Sound, types: dict[str, str]) -> Iterator[Fault]:
 
 
 def send(side: Caller, sound: Sound, fields: dict[str, Any], fault: Fault) -> Answer:
-    name = next(NAMES)
+    name = f"n{next(NUMBERS)}"
     path = sound.path.replace("NAME", name) + fault.suffix
     headers = dict(MERGE_PATCH) if sound.method == "PATCH" else {}
     change = {fault.name: fault.value} if fault.name else {}
@@ -245,11 +246,12 @@ def is_harmless(sound: Sound, fault: Fault) -> bool:
             fault.body == BYTE_ORDER_MARK + b"{}",
             fault.name == "custom_metadata" and fault.value in ({"a": ""}, {"a": 1}),
             fault.name == "key_size" and not fault.value,
-            fault.name in ("padding_scheme", "plugin_version") and is_blank,
+            fault.name in ("padding_scheme", "plugin_version", "token_type") and is_blank,
             fault.name == "signature" and is_blank and "hmac" in sound.fields,
             # These have no effect on the request.
             fault.name in ("after", "limit") and sound.path.endswith("secret-id"),
-            fault.name == "token_type" and fault.value is True,
+            fault.name == "token_type" and fault.value is True and not sound.path.endswith("tune"),
+            fault.name == "context" and fault.value is True and "hmac" in sound.fields,
             fault.suffix == "/" and sound.path == "sys/health",
         ]
     )

@@ -50,6 +50,10 @@ def value(side, name, version=0, mount="secret"):
 
 def metadata(side, name):
     fields = side.get(f"secret/metadata/{name}").data
+    # HashiCorp's Vault also names the authors of a version, which do not move.
+    for version in fields["versions"].values():
+        for author in ("created_by", "deleted_by"):
+            version.pop(author, None)
     return {field: fields[field] for field in SECRET_FIELDS}
 
 

@@ -22,7 +22,7 @@ extension VaultCall {
 
     func verify() async throws -> VaultReply {
         let items = try TransitItems(of: parameters)
-        let has = { (field: String) in items.all.contains { ($0[field]?.text ?? "") != "" } }
+        let has = { (field: String) in items.all.contains { $0[field] != nil && !$0.isBlank(field) } }
         guard has("signature") != has("hmac") else {
             throw VaultError.invalid("give either a 'signature' or an 'hmac' to verify, and the same in all items")
         }

@@ -76,6 +76,6 @@ extension VaultFields {
     /// The `config` of a new mount, and a tuning.
     static let mountConfiguration: Self = [
         "force_no_cache": .flag, "token_type": .text, "plugin_name": .text, "plugin_version": .unsupported,
-        "identity_token_key": .unsupported,
+        "identity_token_key": .unsupported, "trim_request_trailing_slashes": .flag,
     ]
 }
