@@ -38,8 +38,9 @@ with client.ProxyKmipClient(host, int(port), certificate, key, authority, kmip_v
     except exceptions.KmipOperationFailure as error:
         assert error.reason == enums.ResultReason.INVALID_FIELD
 
-    new = kms.rekey(kms.create(AES, 256, name="disks"), offset=0)
+    new = kms.rekey(kms.create(AES, 256, name="disks"), offset=0, protect_stop_date=4_000_000_000)
     assert names(new) == ["disks"]
+    assert kms.get_attributes(new, ["Protect Stop Date"])[1][0].attribute_value.value == 4_000_000_000
     kms.check(new, cryptographic_usage_mask=[enums.CryptographicUsageMask.ENCRYPT], lease_time=60)
     kms.revoke(enums.RevocationReasonCode.KEY_COMPROMISE, new)
     for uid in [*made, new]:

@@ -17,9 +17,11 @@ struct RekeyRequest: Sendable {
     private let now: Int64
 
     init(_ payload: TTLVItem, in version: KMIPVersion, now: Int64) throws {
-        try NewObject.allow([.uniqueIdentifier, .offset, Template.Field.object.tag(in: version)], in: payload)
+        // PyKMIP's client sends the Template-Attribute of KMIP 1.4 in 2.0 too.
+        let form = try payload.optional(.templateAttribute) == nil ? version : min(version, .v14)
+        try NewObject.allow([.uniqueIdentifier, .offset, Template.Field.object.tag(in: form)], in: payload)
         offset = try payload.optional(.offset)?.interval()
-        own = try Template.Field.object.attributes(of: payload, in: version)
+        own = try Template.Field.object.attributes(of: payload, in: form)
         self.version = version
         self.now = now
         _ = try Template(own, for: .symmetricKey, .generated, in: version, now: now)
