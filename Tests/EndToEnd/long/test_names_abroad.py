@@ -96,7 +96,7 @@ def test_no_way_that_nodes_control_takes_a_name_abroad(site):
             run(
                 *(
                     f"{line} {person}"
-                    for line in ("doctor", "kubernetes list", "placement verify", "audit tail", "audit keys")
+                    for line in ("doctor", "kubernetes list", "placement verify", "audit tail us", "audit keys us")
                 ),
                 f"ca revoked --placement us {person}",
                 f"approval list us {person}",
@@ -104,7 +104,10 @@ def test_no_way_that_nodes_control_takes_a_name_abroad(site):
             == 1
         ),
         "an operator's search for the name": lambda: (
-            run(f"audit search --principal {USER} {site.outside}", f"audit search --tenant {TENANT} {site.outside}")
+            run(
+                f"audit search us --principal {USER} {site.outside}",
+                f"audit search us --tenant {TENANT} {site.outside}",
+            )
             == [0, 0]
         ),
         "a client at the port for peers": lambda: all(
@@ -142,7 +145,7 @@ def test_no_way_that_nodes_control_takes_a_name_abroad(site):
 
 def test_a_placement_records_in_full_whom_it_knows_or_who_asks_for_its_keys(site):
     def callers(placement):
-        return {row["principal"] for row in site.json(f"audit search --placement {placement}")}
+        return {row["principal"] for row in site.json(f"audit search {placement}")}
 
     site.claviger("approval list eu --identity person", check=False)
     site.claviger("approval list us --identity person", check=False)

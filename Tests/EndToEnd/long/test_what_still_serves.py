@@ -140,7 +140,7 @@ def test_former_custodians_authorities_and_nodes_are_named(four):
     assert "accepts a removed authority" in site.claviger("ca trust --identity app --remove old/ca.pem").stderr
 
     four.kill(NORTH)
-    said = site.insist(f"node remove {NORTH} --abandon {NORTH}").stderr
+    said = site.claviger(f"node replace {NORTH} --with spare --abandon {NORTH}").stderr
     assert f"node {NORTH} may not know that it is removed" in said and "clients do not learn" in said
 
 
