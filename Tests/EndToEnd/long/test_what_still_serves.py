@@ -38,7 +38,10 @@ def test_a_partner_that_is_cut_off_is_named_with_the_end_of_its_lease(own_partne
     for line in (
         "ca revoke --uri spiffe://bank.example/region/a/node/a --placement eu",
         f"ca revoke --key {authority['key']}",
-        "partner add eu bank next/ca.pem",
+    ):
+        assert until in site.owner(line).stderr, line
+    assert until in site.approved("partner add eu bank next/ca.pem").stderr
+    for line in (
         f"key deactivate {key}",
         f"publication revoke {key} --partner bank",
         "partner remove eu bank",
