@@ -103,6 +103,8 @@ def test_the_program_mends_a_database_that_has_lost_and_regained_accounts(vault_
         shop.revoke(returned)
         database.sql(f"DROP USER {lost.user}; CREATE USER {returned.user};")
         if database.engine == "postgresql":
+            # A restore also brings this back, and from version 16 on the account cannot be dropped without it.
+            database.sql(f"GRANT {returned.user} TO claviger WITH ADMIN OPTION;")
             database.sql(f"ALTER USER {kept.user} VALID UNTIL '2001-01-01';")
         database.kill()
         database.start()
