@@ -62,14 +62,25 @@ package enum BackupItem: Hashable, Sendable {
         }
     }
 
-    /// Whether the item needs the feature level `markedHistories`.
-    package var concernsHistories: Bool {
+    /// Whether only programs of the feature level `markedHistories` can read the item. The format of a backup does not
+    /// tell, because an older command line gets its own format from a placement of any level.
+    package var needsMarkedHistories: Bool {
         switch self {
         case .branch, .write, .trail: true
-        case .key(let key): key.versions.contains { $0.madeAs != nil || $0.cause == .requestBesideSchedule }
+        case .key(let key):
+            key.versions.contains { $0.madeAs != nil || $0.cause == .requestBesideSchedule }
+                || key.object?.featureLevel == FeatureLevel.objectProfiles
         case .grant(_, let grant): grant.describesWithoutContext
-        default: false
+        case .policy(let policy): policy.statements.contains { $0.keys.mount != nil }
+        case .lifecycle, .formerHolder, .settings, .escrow, .tenant, .usage, .limit, .approvers, .resourcePart,
+            .resource:
+            false
         }
+    }
+
+    /// The items of one key.
+    package static func items(of key: Key, grants: [Grant]) -> [BackupItem] {
+        [.key(key)] + grants.map { .grant(key.id, $0) }
     }
 
     /// Whether the item has a field that needs the feature level `cachedDataKeys`.

@@ -56,9 +56,11 @@ package struct ObjectDates: Hashable, Sendable {
     package func hasCome(_ kind: Kind, at now: Int64) -> Bool { self[kind].map { $0 <= now } ?? false }
 
     /// Whether one of these dates forbids a use at a time at which `other` allows it.
-    func forbidsMore(than other: ObjectDates) -> Bool {
-        processStart ?? 0 > other.processStart ?? 0 || protectStop ?? .max < other.protectStop ?? .max
-            || deactivation ?? .max < other.deactivation ?? .max
+    package func forbidsMore(than other: ObjectDates) -> Bool {
+        let beginsLater = activation ?? 0 > other.activation ?? .max || processStart ?? 0 > other.processStart ?? 0
+        let endsSooner =
+            protectStop ?? .max < other.protectStop ?? .max || deactivation ?? .max < other.deactivation ?? .max
+        return beginsLater || endsSooner
     }
 }
 

@@ -95,6 +95,9 @@ extension Key {
     /// Throws unless commands can have made this key and its grants. The right on one tenant is enough to bring a
     /// backup, so its rows get the checks of a request.
     package func checkAddable(grants: [Grant], featureLevel: UInt32) throws(Refusal) {
+        if BackupItem.items(of: self, grants: grants).contains(where: \.needsMarkedHistories) {
+            try FeatureLevel.validate(FeatureLevel.markedHistories, inForce: featureLevel)
+        }
         try specification.validate(featureLevel: featureLevel)
         try rotation?.check()
         try checkRestoredCaching(featureLevel: featureLevel)

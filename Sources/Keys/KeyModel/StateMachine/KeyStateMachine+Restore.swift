@@ -96,7 +96,7 @@ extension KeyStateMachine {
     private static func restore<Table: KeyTable>(
         _ item: BackupItem, of placement: Placement, under epoch: EpochNumber, in table: inout Table
     ) throws(Refusal) {
-        if item.concernsHistories {
+        if item.needsMarkedHistories {
             try FeatureLevel.validate(FeatureLevel.markedHistories, inForce: table.featureLevel())
         }
         switch item {

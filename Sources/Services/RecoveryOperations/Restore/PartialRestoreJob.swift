@@ -136,6 +136,9 @@ actor PartialRestoreJob {
         // The caller may have named only the tenant.
         let asked = AccessTarget(placement: runtime.name, tenant: scope.tenant, key: scope.key?.key)
         let rules = try resources.adder.authorize(saved, within: asked, in: context)
+        if BackupItem.items(of: saved, grants: grants).contains(where: \.needsMarkedHistories) {
+            try FeatureLevel.require(FeatureLevel.markedHistories, inForce: runtime.view.featureLevel)
+        }
         do throws(Refusal) {
             try saved.checkAddable(grants: grants, featureLevel: runtime.view.featureLevel)
         } catch {

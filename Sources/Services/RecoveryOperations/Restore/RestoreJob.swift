@@ -147,7 +147,7 @@ actor RestoreJob {
             // An older program could not read the entry, and would halt.
             try FeatureLevel.require(FeatureLevel.cachedDataKeys, inForce: runtimeLevel)
         }
-        if item.concernsHistories, options.mode != .drill {
+        if item.needsMarkedHistories, options.mode != .drill {
             try FeatureLevel.require(FeatureLevel.markedHistories, inForce: runtimeLevel)
         }
         switch item {

@@ -99,6 +99,13 @@ struct MountSelectorTests {
         #expect(line.hasSuffix("on keys with tenant acme, mount sops, name \"Main\""))
     }
 
+    @Test func `a restore proposes the selector only to programs that know it`() throws {
+        let items = try ["sops", nil].map {
+            BackupItem.policy(Policy(name: "p", statements: [try Self.statement(mount: $0)]))
+        }
+        #expect(items.map(\.needsMarkedHistories) == [true, false])
+    }
+
     @Test func `no replica stores the selector while one could ignore it`() throws {
         let body = KeyCommand.Body.putPolicy(Policy(name: "p", statements: [try Self.statement(mount: "sops")]))
         let command = KeyCommand(body, header: CommandHeader(proposedAt: 1, principal: "p"))

@@ -93,6 +93,20 @@ struct KeyMergeTests {
         #expect(group.key?.primary == .first && group.states == [.active, .deactivated, .deactivated])
     }
 
+    @Test(arguments: ObjectDates.Kind.allCases) func `a date that allows less is named`(kind: ObjectDates.Kind) throws {
+        var own = try Group.key(of: [11])
+        own.object = ObjectRecord(ObjectRecord.Part(usageMask: [.encrypt]))
+        own.object?.dates[kind] = 2000
+        #expect(BackupItem.key(own).needsMarkedHistories)
+        let sooner = kind == .protectStop || kind == .deactivation
+        func isStricter(_ date: Int64) throws -> Bool {
+            var dates = ObjectDates()
+            dates[kind] = date
+            return dates.forbidsMore(than: try #require(own.object).dates)
+        }
+        #expect(try [1000, 2000, 3000].map(isStricter) == [sooner, false, !sooner])
+    }
+
     @Test func `a deactivated key does not protect again`() throws {
         var own = try Group.key(of: [11])
         own.versions[0].state = .deactivated

@@ -78,4 +78,16 @@ struct ScheduleAndExemptionTests {
             #expect(try empty.refusal(ofStep: step) == .upgradeNotFinished)
         }
     }
+
+    @Test(arguments: [false, true]) func `the restore of one key adds neither below their level`(isAboutGrant: Bool)
+        throws
+    {
+        var key = try RestoreFixture.key()
+        if !isAboutGrant { key.versions[0].cause = .requestBesideSchedule }
+        let grants = [grant(isExempt: isAboutGrant)]
+        let level = FeatureLevel.awsSchedulesAndGrants
+        try key.checkAddable(grants: grants, featureLevel: level)
+        let refusal = #expect(throws: Refusal.self) { try key.checkAddable(grants: grants, featureLevel: level - 1) }
+        #expect(refusal?.reason == .upgradeNotFinished)
+    }
 }
