@@ -75,7 +75,7 @@ extension ManagedObject {
         case .revocationReason: revocationReason
         case .fresh: isFresh.map { .boolean($0) }
         case .leaseTime: .interval(Self.leaseTime)
-        case .keyValuePresent: .boolean(true)
+        case .keyValuePresent: hasKeyValuePresent ? .boolean(true) : nil
         case .lastChangeDate: Self.date(changedAt)
         case .sensitive, .alwaysSensitive, .neverExtractable: .boolean(!isReleasable)
         case .extractable: .boolean(isReleasable)
@@ -96,6 +96,11 @@ extension ManagedObject {
     }
 
     private var hasUsageMask: Bool { !usageMask.isEmpty || objectType != .opaqueObject && objectType != .template }
+
+    /// The standard gives that attribute only to secret and private keys, and to Secret Data.
+    private var hasKeyValuePresent: Bool {
+        objectType == .symmetricKey || objectType == .privateKey || objectType == .secretData
+    }
 
     /// An operator can compromise a key that a client has only deactivated, and can rotate a revoked pair.
     private var revocationReason: TTLVValue? {
