@@ -52,7 +52,7 @@ Tag = _numbers(
     ProcessStartDate=67 ProtectStopDate=68 Template=90 Username=99 VendorExtension=9c Fresh=a8 KeyValueLocation=b8
     KeyValueLocationValue=b9 KeyValueLocationType=ba KeyValuePresent=bb AlternativeName=bf AlternativeNameValue=c0
     AlternativeNameType=c1 AttestationCapableIndicator=d3 ProfileInformation=eb ProfileName=ec Description=fc
-    Comment=fd""",
+    Comment=fd ServerCorrelationValue=106""",
 )
 Operation = _numbers(
     "Operation",

@@ -12,8 +12,10 @@ from kmip_messages import (
     DECRYPT,
     ENCRYPT,
     PRE_ACTIVE,
+    RAW,
     SIGN,
     SYMMETRIC_KEY,
+    TEMPLATE,
     V14,
     V20,
     VERIFY,
@@ -31,13 +33,15 @@ from kmip_messages import (
     item,
     name,
     outcomes,
+    parse,
     refused,
+    request,
     version_item,
 )
 
 CBC, ECB, GCM = Enum(1), Enum(2), Enum(9)
 KEY_COMPROMISE, SUPERSEDED = 2, 5
-CONTINUE = Enum(1)
+CONTINUE, STOP = Enum(1), Enum(2)
 LATER = Date(4_000_000_000)
 CHANGEABLE = {
     "Name": lambda text: name(text)[1],
@@ -66,7 +70,62 @@ def stored(value):
     return item(Tag.AttributeValue, value).value
 
 
+# Objects
+
+
+def test_a_key_block_holds_the_key_value_and_describes_it(client):
+    key = os.urandom(24)
+    made = client.register(key)
+    answer = client.call("Get", UniqueIdentifier=made)
+    block = fields(
+        KeyFormatType=Enum(RAW),
+        KeyValue=fields(KeyMaterial=key),
+        CryptographicAlgorithm=Enum(AES),
+        CryptographicLength=192,
+    )
+    assert list(answer.value) == fields(
+        ObjectType=Enum(SYMMETRIC_KEY), UniqueIdentifier=made, SymmetricKey=fields(KeyBlock=block)
+    )
+
+
+def test_a_credential_does_not_change_who_calls(kmip_site, caller, client):
+    get = batch_item("Get", *fields(UniqueIdentifier=client.create()))
+    credential = fields(CredentialType=Enum(1), CredentialValue=fields(Username=caller.name))
+    header = {"Authentication": fields(Credential=credential)}
+    assert outcomes(client.batch(get, **header)) == ["Success"]
+    with kmip_site.connect(kmip_site.caller(tenant=caller.tenant, actions=["describeKey"])) as connection:
+        assert outcomes(Client(connection).batch(get, **header)) == ["PermissionDenied"]
+
+
+@pytest.mark.parametrize("function", [5, 6, 9], ids=["extension list", "extension map", "validations"])
+def test_query_claims_no_extension_and_no_validation(client, function):
+    assert client.call("Query", QueryFunction=Enum(function)).tags == []
+
+
+def test_query_says_that_continue_is_the_only_capability(client):
+    assert list(client.call("Query", QueryFunction=Enum(11))[Tag.CapabilityInformation]) == fields(
+        StreamingCapability=False,
+        AsynchronousCapability=False,
+        AttestationCapability=False,
+        BatchUndoCapability=False,
+        BatchContinueCapability=True,
+    )
+
+
 # Attributes
+
+
+def test_an_object_keeps_its_unique_identifier(client):
+    made = client.create()
+    assert client.values(made, "Unique Identifier") == [made] != [client.create()]
+    with refused("PermissionDenied"):
+        client.modify(made, "Unique Identifier", fresh())
+
+
+def test_only_secret_material_says_that_its_key_value_is_present(client):
+    private, public = client.create_pair(SIGN, VERIFY)
+    objects = private, client.register_secret(b"word"), public, client.register_opaque(b"note")
+    assert [client.values(made, "Key Value Present") for made in objects] == [[True], [True], [], []]
 
 
 @pytest.mark.parametrize("attribute", CHANGEABLE)
@@ -233,6 +292,20 @@ def test_a_key_is_activated_fetched_revoked_and_destroyed(client):
         client.get(made)
 
 
+def test_the_list_of_attributes_follows_additions_and_deletions(client):
+    made = client.create()
+
+    def listed():
+        return set(client.call("GetAttributeList", UniqueIdentifier=made).values(Tag.AttributeName))
+
+    before = listed()
+    assert {"Unique Identifier", "Object Type", "State", "Digest"} <= before
+    client.add(made, "Object Group", fresh())
+    assert listed() - before == {"Object Group"}
+    client.call("DeleteAttribute", UniqueIdentifier=made, AttributeName="Object Group")
+    assert listed() == before
+
+
 def test_check_refuses_what_the_mask_the_dates_the_state_or_the_lease_forbid(client):
     def allows(identifier, mask, **further):
         [answer] = client.batch(
@@ -268,7 +341,94 @@ def test_a_lease_ends_no_later_than_a_date_that_takes_a_use_away(client):
         client.call("ObtainLease", UniqueIdentifier=made)
 
 
+# Errors
+
+
+@pytest.mark.parametrize(
+    ("operation", "further"),
+    [
+        *((word, {}) for word in ("Check", "Get", "GetAttributes", "GetAttributeList", "Activate", "Destroy")),
+        ("AddAttribute", {"Attribute": fields(AttributeName="Comment", AttributeValue="spare")}),
+        ("ModifyAttribute", {"Attribute": fields(AttributeName="Comment", AttributeValue="spare")}),
+        ("DeleteAttribute", {"AttributeName": "Comment"}),
+        ("Revoke", {"RevocationReason": fields(RevocationReasonCode=Enum(SUPERSEDED))}),
+    ],
+    ids=lambda value: value if isinstance(value, str) else "",
+)
+def test_an_operation_finds_no_unknown_and_no_destroyed_object(client, operation, further):
+    client.destroy(destroyed := client.create())
+    for identifier in ("unknown", destroyed):
+        with refused("ItemNotFound"):
+            client.call(operation, UniqueIdentifier=identifier, **further)
+
+
+def test_a_wrong_request_fails_with_the_reason_of_the_standard(client):
+    made = client.create(("Comment", "spare"), ("Object Group", fresh()))
+    for operation, payload, reason in [
+        ("Get", fields(KeyFormatType=Enum(3)), "KeyFormatTypeNotSupported"),
+        ("GetAttributes", [client.reference("State")] * 2, "InvalidMessage"),
+        ("AddAttribute", [client.attribute("State", Enum(ACTIVE))], "PermissionDenied"),
+        ("AddAttribute", [client.attribute("Comment", "second")], "IllegalOperation"),
+        ("AddAttribute", [client.attribute("Object Group", "second", 1)], "InvalidField"),
+        ("ModifyAttribute", [client.attribute("Description", "absent")], "InvalidField"),
+        ("ModifyAttribute", [client.attribute("Object Group", "second", 1)], "ItemNotFound"),
+        ("DeleteAttribute", fields(AttributeName="Description"), "ItemNotFound"),
+        ("DeleteAttribute", fields(AttributeName="Object Group", AttributeIndex=1), "ItemNotFound"),
+        ("Revoke", fields(RevocationReason=fields(RevocationReasonCode=Enum(99))), "InvalidField"),
+    ]:
+        with refused(reason):
+            client.call(operation, *payload, UniqueIdentifier=made)
+    client.revoke(client.activate(made))
+    with refused("PermissionDenied"):
+        client.activate(made)
+
+
+def test_the_answers_that_differ_from_the_standard_are_those_of_the_manual(client):
+    client.create(taken := name(fresh()))
+    made = client.activate(client.create(name(fresh())))
+    assert client.activate(made) == made
+    for change in (client.add, client.modify):
+        with refused("InvalidField"):
+            change(made, *taken)
+    with refused("InvalidField"):
+        client.create(*[("Object Group", fresh()) for _ in range(65)])
+    with refused("FeatureNotSupported"):
+        client.add(made, "Certificate Length", 1)
+    assert client.locate(("No Such Attribute", "text")) == []
+    content = item(Tag.Template, [client.attribute(*name(fresh()))])
+    template = client.call("Register", client.template(), content, ObjectType=Enum(TEMPLATE))[Tag.UniqueIdentifier]
+    for other in (template, client.register_opaque(b"note")):
+        client.revoke(client.activate(other))
+
+
 # Messages
+
+
+def test_a_response_has_the_version_the_time_and_the_number_of_its_items(client):
+    before = int(time.time())
+    client.connection.sendall(request(V14, [batch_item("DiscoverVersions")] * 2))
+    with client.connection.makefile("rb") as stream:
+        head = stream.read(8)
+        encoded = head + stream.read(int.from_bytes(head[4:]))
+    [response] = parse(encoded, V14)
+    assert (response.tag, bytes(response)) == (Tag.ResponseMessage, encoded)
+    assert response.tags == [Tag.ResponseHeader, Tag.BatchItem, Tag.BatchItem]
+    version, stamp, count = response[Tag.ResponseHeader]
+    assert (version, count) == (version_item(V14), item(Tag.BatchCount, 2))
+    assert stamp.tag == Tag.TimeStamp and before <= stamp.value <= time.time()
+
+
+@pytest.mark.parametrize(
+    ("header", "rest"),
+    [({}, []), ({"BatchErrorContinuationOption": STOP}, []), ({"BatchErrorContinuationOption": CONTINUE}, ["Success"])],
+    ids=["default", "stop", "continue"],
+)
+def test_a_batch_goes_on_after_a_failure_only_if_it_says_so(client, header, rest):
+    label = name(fresh())
+    items = batch_item("Get", *fields(UniqueIdentifier="unknown")), batch_item("Create", *client.creation(label))
+    failure, *others = client.batch(*items, **header)
+    assert failure.tags == [Tag.Operation, Tag.ResultStatus, Tag.ResultReason, Tag.ResultMessage]
+    assert (failure[Tag.ResultStatus], outcomes(others), len(client.locate(label))) == (1, rest, len(rest))
 
 
 def test_only_a_check_that_fails_empties_the_placeholder(client):
@@ -283,6 +443,9 @@ def test_only_a_check_that_fails_empties_the_placeholder(client):
     [
         {"MaximumResponseSize": 4096},
         {"ClientCorrelationValue": "job 7"},
+        {"ServerCorrelationValue": "answer 6"},
+        {"AsynchronousIndicator": True},
+        {"AsynchronousIndicator": False},
         {"AttestationCapableIndicator": True},
         {"Authentication": fields(Credential=fields(CredentialType=Enum(1), CredentialValue=fields(Username="ann")))},
         {"BatchOrderOption": True},
