@@ -3,7 +3,7 @@ package enum ResourceMerge: Hashable, Sendable {
     /// The placement has it, has destroyed it, or needs it for nothing.
     case unneeded
     case add(Resource)
-    /// A merge never adds it, and the placement lacks it or has it with other contents.
+    /// A merge leaves it out, and the placement lacks it or has it with other contents.
     case list
     /// The placement's secret at this path lacks these values.
     case otherValues(VersionSet, newest: SecretVersion)
@@ -41,6 +41,7 @@ package enum ResourceMerge: Hashable, Sendable {
 
     /// A secret that has the source's newest value has had the others too, or an operator has taken only that one.
     private static func comparison(of saved: Resource, with present: Resource) -> ResourceMerge {
+        if saved.id.kind == .pairAttributes { return saved.body == present.body ? .unneeded : .list }
         guard saved.id.kind == .secret, let former = Secret(body: saved.body), let own = Secret(body: present.body),
             let lacking = former.versions(lackingIn: own),
             let newest = former.versions.last(where: { lacking.contains($0.number) }),

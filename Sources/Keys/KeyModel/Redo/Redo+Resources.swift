@@ -24,9 +24,11 @@ package enum ResourceRole: Sendable {
         "login-role": .permission, "login-keys": .permission, "kmip-binding": .permission, "kmip-caller": .permission,
         "partner": .permission, "database": .permission, "subscription": .permission,
         "key-policy": .restriction, "kv-config": .restriction, "kv-rule": .restriction, "cluster-records": .restriction,
+        // Programs find a key by its label, so a lost change would lead them to a key that was retired.
+        "pair-attributes": .restriction,
         "revoked-name": .revocation, "lifted-name": .bookkeeping,
         "description": .label, "mount": .label, "partner-index": .label, "kv-schedule": .label,
-        "key-certificate": .label, "pair-attributes": .label, "issuer-certificate": .label,
+        "key-certificate": .label, "issuer-certificate": .label,
         "kv-secret": .data, "kv-value": .data, "kv-metadata": .data, "kv-receipt": .data, "object-id": .data,
     ]
 

@@ -44,6 +44,21 @@ struct PairLabelTests {
         return try ids.map { String(decoding: rows.label(of: try key($0)), as: UTF8.self) }
     }
 
+    @Test func `a change of a label is not lost in silence`() throws {
+        try group.accept([create("a", id: 1, label: "Live")])
+        let change = KeyCommand(try relabel(1, "Retired"), header: CommandHeader(proposedAt: 1, principal: "p"))
+        #expect(Redo(of: change, key: nil).narrows)
+
+        let kind = try #require(ResourceCatalog.shipped.kind(.pairAttributes))
+        let row = PairAttributes.id(of: try key(1))
+        func verdict(on label: String) -> ResourceMerge {
+            ResourceMerge(
+                Resource(row, body: PairAttributes(label: Array(label.utf8)).body), of: kind, now: 1,
+                number: { $1 }, isMountNew: { _ in false }, find: group.view.resource)
+        }
+        #expect(verdict(on: "Live") == .unneeded && verdict(on: "Retired") == .list)
+    }
+
     @Test func `a label is refused if another key has it, also within one commit and after a restart`() throws {
         let refusals = try group.apply([
             create("a", id: 1, label: "Root CA"), create("b", id: 2, label: "Root CA"), create("c", id: 3),
