@@ -51,6 +51,8 @@ extension MountPath {
     /// What `isKeyName` requires.
     package static let keyNameRule =
         "a key's name has 1 to \(longestKeyName) characters of printable ASCII, without spaces and slashes"
+    /// So many digits of a path's SHA-256 end the name that the path produces.
+    package static let digestDigits = 12
     private static let longestKeyName = 256
     /// With a hyphen and twelve digits, the third part of a key's name has 128 bytes.
     private static let longestStem = 115

@@ -6,7 +6,6 @@ import Sovereignty
 /// A key as Vault's clients name it, and its name in Claviger.
 package struct TransitKeyName: Hashable, Sendable {
     package static let defaultMount = MountPath.defaultTransit
-    private static let digestDigits = 12
 
     package let mount: String
     package let name: String
@@ -21,7 +20,7 @@ package struct TransitKeyName: Hashable, Sendable {
         var own = name
         if mount != Self.defaultMount || !NameRules.isKeyPart(name) {
             let spelling = "\(mount)/\(name)"
-            let digits = Hexadecimal.encode(try sha256(of: Array(spelling.utf8))).prefix(Self.digestDigits)
+            let digits = Hexadecimal.encode(try sha256(of: Array(spelling.utf8))).prefix(MountPath.digestDigits)
             let stem = MountPath.stem(of: spelling)
             own = stem.isEmpty ? String(digits) : "\(stem)-\(digits)"
         }
