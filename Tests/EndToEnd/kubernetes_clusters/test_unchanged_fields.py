@@ -18,6 +18,7 @@ KEY = "eu/acme/kubernetes"
 IDENTITY = {"identity": {}}
 DEFINITIONS = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions"
 MUTATORS = "/apis/admissionregistration.k8s.io/v1/mutatingwebhookconfigurations"
+VALIDATORS = "/apis/admissionregistration.k8s.io/v1/validatingwebhookconfigurations"
 RBAC = "/apis/rbac.authorization.k8s.io/v1"
 TEXT = {"type": "string"}
 NARROW = {"size": TEXT}
@@ -44,6 +45,7 @@ VERSIONS = {
     "twins": [version("v1beta1", WIDE, storage=True, served=False), version("v1", WIDE)],
     "successors": [version("v1beta1", WIDE, served=False), version("v1", WIDE, storage=True)],
     "moveds": [version("v1beta1", WIDE), version("v1", NARROW, storage=True)],
+    "trimmeds": [version("v1beta1", WIDE), version("v1", NARROW, storage=True)],
     "lossies": [version("v1beta1", WIDE), version("v1", WIDE, storage=True)],
     "newdefaults": [version("v1beta1", WIDE), version("v1", DEFAULTING, storage=True)],
     "unserveds": [version("v1beta1", WIDE, storage=True, served=False), version("v1", NARROW)],
@@ -88,6 +90,9 @@ class Cluster:
             if plural in CONVERTED:
                 definition["spec"]["conversion"] = self.webhooks.converting(self._convert)
             self.api.request(f"{DEFINITIONS}/{plural}.example.com", method="PUT", body=definition)
+        definition = self.api.request(f"{DEFINITIONS}/trimmeds.example.com")
+        definition["status"]["storedVersions"] = ["v1"]
+        self.api.request(f"{DEFINITIONS}/trimmeds.example.com/status", method="PUT", body=definition)
         for name, spec in SPECS.items():
             self.api.request(
                 "/api/v1/namespaces/default/secrets", body={"metadata": {"name": name}, "stringData": spec}
@@ -194,6 +199,20 @@ def test_no_field_changes_for_a_user_who_may_not_read_definitions(cluster, narro
         assert not cause or cause in result.text
 
 
+def test_without_definitions_an_object_that_does_not_tell_its_version_is_skipped(cluster, narrow_account):
+    with restored(cluster, "hiddens"):
+        folder = "/registry/example.com/hiddens/default"
+        for name, value in cluster.etcd.values(folder).items():
+            stored = json.loads(value)
+            del stored["metadata"]["managedFields"]
+            cluster.etcd.control("put", f"{folder}/{name}", stdin=json.dumps(stored).encode())
+
+        result = cluster.rewrite("--resource", "hiddens", kubeconfig=narrow_account)
+
+        assert (result.code, cluster.encrypted("hiddens")) == (1, set()), result.text + result.stderr
+        assert "no managed fields tell its version" in result.text
+
+
 @contextmanager
 def restored(cluster, plural):
     """Puts the objects back into etcd as they were stored, so that the next test finds them in plaintext."""
@@ -221,6 +240,7 @@ def test_custom_resources_with_two_versions_are_equal_in_every_field(cluster, pl
     ("plural", "written", "cause"),
     [
         ("moveds", {"plain"}, "default/full: skipped, because storing it anew would remove spec.password of version"),
+        ("trimmeds", {"plain"}, "default/full: skipped, because storing it anew would remove spec.password of version"),
         ("lossies", {"plain"}, "default/full: skipped, because storing it anew would remove spec.password of version"),
         ("newdefaults", set(), "default/plain: skipped, because a write would add spec.colour;"),
         ("unserveds", set(), "skipped, because its storage version v1beta1 is not served"),
@@ -263,6 +283,30 @@ def test_a_webhook_that_spares_dry_runs_stops_the_rewrite_at_the_first_object(cl
 
         assert (result.code, cluster.encrypted("mutateds")) == (1, {"full"})
         assert "default/full although its dry run had not (change spec.size)" in result.stderr
+
+
+def test_a_webhook_that_is_installed_during_the_rewrite_stops_it(cluster):
+    api, calls = cluster.api, []
+    late = {"metadata": {"name": "late"}, "webhooks": [cluster.webhooks.mutating(["secrets"], lambda _: [])]}
+
+    def install(request):
+        calls.append(request)
+        if not request["dryRun"]:
+            cluster.succeeds(MUTATORS, body=late)
+
+    watch = {"metadata": {"name": "watch"}, "webhooks": [cluster.webhooks.observing(["secrets"], install)]}
+    path = f"{cluster.path('secrets')}/plain"
+    with restored(cluster, "secrets"):
+        api.request(VALIDATORS, body=watch)
+        wait_for(
+            "updates are watched",
+            lambda: api.request(f"{path}?dryRun=All", method="PUT", body=api.request(path)) and calls,
+        )
+        result = cluster.rewrite("--resource", "secrets")
+        for configuration in (f"{VALIDATORS}/watch", f"{MUTATORS}/late"):
+            api.request(configuration, method="DELETE")
+
+    assert result.code == 1 and "may have begun to change secrets" in result.stderr, result.text + result.stderr
 
 
 def test_the_objects_of_a_definition_that_is_being_deleted_are_rewritten(cluster):

@@ -45,6 +45,18 @@ class Webhooks:
             patch = base64.b64encode(json.dumps(operations(request)).encode()).decode()
             return {"allowed": True, "patchType": "JSONPatch", "patch": patch}
 
+        return self._admitting(resources, answer)
+
+    def observing(self, resources: list[str], observe: Callable[[Any], None]) -> dict[str, object]:
+        """Returns a validating webhook for updates, which allows each one after `observe` has seen it."""
+
+        def answer(request: Any) -> dict[str, object]:
+            observe(request)
+            return {"allowed": True}
+
+        return self._admitting(resources, answer)
+
+    def _admitting(self, resources: list[str], answer: Callable[[Any], dict[str, object]]) -> dict[str, object]:
         rule = {"apiGroups": ["*"], "apiVersions": ["*"], "operations": ["UPDATE"], "resources": resources}
         webhook = {"name": "change.example.com", "rules": [rule], "clientConfig": self._serve(answer)}
         return {**webhook, "sideEffects": "NoneOnDryRun", "admissionReviewVersions": ["v1"]}

@@ -10,6 +10,7 @@ final class APIClient {
     /// One object can be refused for good by its webhook. So many requests in a row mean that the server is down.
     private static let maximumUnserved = 3
 
+    let requestsPerSecond: Int
     private let connection: APIConnection
     private let interval: Duration
     private var nextSlot = ContinuousClock.now
@@ -18,6 +19,7 @@ final class APIClient {
 
     init(session: APISession, requestsPerSecond: Int) {
         connection = APIConnection(to: session.access.server, session: session)
+        self.requestsPerSecond = requestsPerSecond
         interval = .seconds(1) / requestsPerSecond
     }
 

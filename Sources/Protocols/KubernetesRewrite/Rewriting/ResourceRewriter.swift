@@ -1,4 +1,5 @@
 import HTTPClient
+import YAMLGuard
 
 /// Walks through the objects of one resource, has `ObjectWriter` write each, and counts the outcomes.
 struct ResourceRewriter {
@@ -16,7 +17,9 @@ struct ResourceRewriter {
     private let planner: WritePlanner
     /// It is made anew for each page, because a definition or a webhook can change during a long run. A refusal counts
     /// only if there is an object.
-    private var writer: Result<ObjectWriter, ResourceRefusal>?
+    private var writer = Result<ObjectWriter, ResourceRefusal>.failure(ResourceRefusal(message: "it has no plan yet"))
+    /// The objects that were written without a dry run since the writer was made.
+    private var unexamined: [String] = []
     private var pageSize = 500
     private var lastWritten: ObjectMetadata?
     private(set) var counts: RewriteReport.Counts
@@ -34,7 +37,7 @@ struct ResourceRewriter {
     }
 
     /// Reads use the version of the writes, because another one may need a conversion webhook that is down.
-    private var readable: APIResource { (try? writer?.get().resource) ?? resource }
+    private var readable: APIResource { (try? writer.get().resource) ?? resource }
 
     /// Has the API server read one object from etcd. Returns whether there is one.
     mutating func readFirst() async throws -> Bool {
@@ -52,9 +55,9 @@ struct ResourceRewriter {
     mutating func patchFirst() async throws {
         var token: String?
         repeat {
-            guard let page = try await page(after: &token), let writer else { return }
+            guard let page = try await page(after: &token) else { return }
             for object in page.objects {
-                let outcome = try await patch(object, with: writer.get())
+                let outcome = try await patch(object)
                 if case .skipped = outcome { continue }
                 if hasPatched { probe = (ProbingWrite(writer: try writer.get(), object: object), outcome) }
                 return
@@ -77,7 +80,7 @@ struct ResourceRewriter {
         counts = position.counts
         var restarts = 0
         while !position.isFinished {
-            guard let page = try await page(after: &position.next), let writer else {
+            guard let page = try await page(after: &position.next) else {
                 restarts += 1
                 guard restarts <= Self.maximumRestarts else {
                     throw ResourceRefusal(message: "its list expired \(restarts) times; raise --rate")
@@ -89,12 +92,14 @@ struct ResourceRewriter {
             let later = page.next == nil ? 0 : page.metadata.remainingItemCount.map(Int.init)
             let total = later.map { counts.total + page.objects.count + $0 }
             for object in page.objects {
-                var outcome = try await patch(object, with: writer.get())
+                var outcome = try await patch(object)
                 let wasProbe = probe?.outcome == .rewritten && probe?.write.object.fullName == object.fullName
                 if wasProbe, outcome == .alreadyCurrent { outcome = .rewritten }
                 count(outcome, of: object)
                 tell(.progress(resource: resource.name, done: counts.total, total: total))
+                if unexamined.count >= client.requestsPerSecond { try await plan() }
             }
+            if page.next == nil, !unexamined.isEmpty { try await plan() }
             position = Checkpoint.Position(
                 counts: counts, next: page.next, isFinished: page.next == nil, lastWritten: lastWritten)
             // A later run must come to the failed objects again.
@@ -133,13 +138,27 @@ struct ResourceRewriter {
         return try await page(after: &token, atMost: 1)?.objects.first
     }
 
-    /// Returns nil, and clears the token, if the list must begin again.
-    private mutating func page(after token: inout String?, atMost limit: Int = .max) async throws -> ObjectPage? {
+    /// Makes the writer anew. A write without a dry run is known to be harmless only if nothing mutated the resource
+    /// both before and after it.
+    private mutating func plan() async throws {
         do {
             writer = .success(ObjectWriter(resource, plan: try await planner.plan(for: resource)))
         } catch let refusal as ResourceRefusal {
             writer = .failure(refusal)
         }
+        defer { unexamined = [] }
+        guard let first = unexamined.first, let last = unexamined.last, (try? writer.get())?.examines != false else {
+            return
+        }
+        throw RewriteFailure(
+            "the rewrite has stopped, because a mutating webhook or policy may have begun to change \(resource.name). "
+                + "Check the last \(unexamined.count) that were written, from \(Excerpt.of(first, atMost: 320)) to "
+                + "\(Excerpt.of(last, atMost: 320)). Then run the command again, which compares each object")
+    }
+
+    /// Returns nil, and clears the token, if the list must begin again.
+    private mutating func page(after token: inout String?, atMost limit: Int = .max) async throws -> ObjectPage? {
+        try await plan()
         var isTokenFresh = false
         while true {
             let query = "?limit=\(min(pageSize, limit))" + (token.map { "&continue=\(APIRequest.escaped($0))" } ?? "")
@@ -170,11 +189,13 @@ struct ResourceRewriter {
         }
     }
 
-    private mutating func patch(_ object: ObjectMetadata, with writer: ObjectWriter) async throws -> Outcome {
+    private mutating func patch(_ object: ObjectMetadata) async throws -> Outcome {
+        let writer = try writer.get()
         switch try await writer.write(object, sending: client.send) {
         case .written(let patched):
             hasPatched = true
             note(patched)
+            if !writer.examines { unexamined.append(object.fullName) }
             return patched.resourceVersion == object.resourceVersion ? .alreadyCurrent : .rewritten
         case .skipped(let reason): return .skipped(reason)
         case .refused(let answer): return try await outcome(of: object, refusedWith: answer)

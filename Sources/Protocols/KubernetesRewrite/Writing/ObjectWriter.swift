@@ -29,6 +29,9 @@ struct ObjectWriter {
     let resource: APIResource
     private let plan: WritePlan
 
+    /// Whether each object is compared before and after its write.
+    var examines: Bool { plan.needsDryRun }
+
     init(_ resource: APIResource, plan: WritePlan) {
         self.resource = resource.through(plan.version)
         self.plan = plan
@@ -97,10 +100,12 @@ struct ObjectWriter {
         guard plan.mayHaveHiddenVersions else { return }
         let served = resource.servedVersions.map { "\(resource.group)/\($0)" }
         let used = (object["metadata"]?["managedFields"]?.elements ?? []).compactMap { $0["apiVersion"]?.text }
-        guard let hidden = used.first(where: { !served.contains($0) }) else { return }
+        let hidden = used.first { !served.contains($0) }
+        guard used.isEmpty || hidden != nil else { return }
+        let doubt = hidden.map { "it was written through \(Excerpt.of($0)), which is not served" }
         throw .skipped(
-            "it was written through \(Excerpt.of(hidden)), which is not served, and its CustomResourceDefinition may "
-                + "not be read; grant the roles in topology/kubernetes/rewrite-rbac.yaml")
+            "\(doubt ?? "no managed fields tell its version"), and its CustomResourceDefinition may not be read; "
+                + "grant the roles in topology/kubernetes/rewrite-rbac.yaml")
     }
 
     private static func fields(of answer: HTTPAnswer) throws -> JSON {

@@ -46,7 +46,8 @@ extension WritePlan {
                     + "through another version could remove fields; serve that version")
         }
         let stored = definition["status"]?.texts("storedVersions") ?? []
-        let earlier = versions.filter { stored.contains($0.name) && !$0.isStorage }
+        // People edit that list by hand, so it is believed only where no object can be examined.
+        let earlier = versions.filter { ($0.isServed || stored.contains($0.name)) && !$0.isStorage }
             .filter { !isLossless(from: $0, to: storage) }
         if let hidden = earlier.first(where: { !$0.isServed }) {
             throw ResourceRefusal(
