@@ -29,6 +29,13 @@ struct PostgreSQLRights {
         var missing: [MissingRight] = []
         for role in needed.roles {
             missing += try missingRights(over: role, to: .grant, of: administrator)
+            // A member can become the role, and every role may set its own password.
+            let reached = "rolcanlogin AND pg_has_role((SELECT oid FROM pg_roles WHERE rolname = "
+            for login in try roles(where: "\(reached)\(connection.literal(role))), oid, 'MEMBER')") {
+                let name = try written(connection.literal(login))
+                let task = "keep a removed account out, because it can set the password of \(name)"
+                missing.append(MissingRight(to: task, remedy: "ALTER ROLE \(name) NOLOGIN"))
+            }
         }
         for account in needed.rotatedAccounts {
             missing += try missingRights(over: account, to: .rotate, of: administrator)

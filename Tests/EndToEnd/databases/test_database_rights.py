@@ -74,6 +74,14 @@ def test_a_program_starts_and_names_the_grants_that_mend_its_rights(vault_site, 
         assert shop.accepts(shop.await_version(1))
 
 
+@pytest.mark.parametrize("engine", [PostgreSQL, NewestPostgreSQL])
+def test_a_role_whose_password_a_leased_account_could_set_is_named(vault_site, engine):
+    with engine() as database, Shop(vault_site, database) as shop:
+        database.sql("ALTER ROLE shop_reader LOGIN; CREATE USER shop_app; GRANT shop_app TO shop_reader;")
+        program = shop.program(roles=[role("reader")]).start()
+        assert remedies(program) == ["ALTER ROLE shop_app NOLOGIN", "ALTER ROLE shop_reader NOLOGIN"]
+
+
 def test_a_rotation_on_demand_names_the_missing_grant(vault_site):
     with NewestPostgreSQL() as database, Shop(vault_site, database) as shop:
         rotation = shop.rotation("30d")
