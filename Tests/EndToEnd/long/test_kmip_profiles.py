@@ -137,6 +137,15 @@ def test_a_new_object_takes_the_attributes_of_the_templates_that_it_names(client
             create_from(client, [label], *aes)
 
 
+def test_a_compromised_template_applies_no_more(client):
+    label = name(fresh())
+    stored, _ = register_template(client, label, ("Cryptographic Algorithm", Enum(AES)), ("Cryptographic Length", 128))
+    create_from(client, [label])
+    client.revoke(stored, code=2)
+    with refused("PermissionDenied"):
+        create_from(client, [label])
+
+
 # Tape Library
 
 

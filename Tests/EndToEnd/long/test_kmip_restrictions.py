@@ -227,6 +227,18 @@ def test_an_offset_moves_all_dates_of_the_replacement(acme):
         assert client.values(old, "State") == [state]
 
 
+def test_a_replacement_neither_begins_ended_nor_outlives_its_dates_without_their_right(acme):
+    client = acme.client
+    ending = client.create(ACTIVE_NOW, ("Deactivation Date", from_now(3600)))
+    with colleague(acme, actions=["createKey", "tagKey"]) as limited, refused("PermissionDenied"):
+        limited.rekey(ending, Offset=Interval(0))
+    for attribute in ("Protect Stop Date", "Deactivation Date"):
+        ended = client.create(ACTIVE_NOW, (attribute, Date(2000)))
+        with refused("IllegalOperation"):
+            client.rekey(ended)
+        assert client.values(client.rekey(ended, (attribute, LATER)), "State") == [ACTIVE]
+
+
 def test_a_replacement_is_never_more_releasable(acme):
     client = acme.client
     kept = client.create(("Sensitive", True))

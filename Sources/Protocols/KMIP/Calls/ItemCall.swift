@@ -100,10 +100,9 @@ final class ItemCall: Sendable {
         let caller = objectCaller(in: context)
         var expanded = item
         expanded.payload = try await StoredTemplate.expand(item.payload, in: version) { name in
-            if let id = try await objects.locate(ObjectQuery(name: Array(name.utf8)), for: caller).ids.first,
-                let template = try await StoredTemplate(objects.describe(id.uuid, for: caller), in: version)
-            {
-                return template
+            if let id = try await objects.locate(ObjectQuery(name: Array(name.utf8)), for: caller).ids.first {
+                let found = try await object(id.uuid, fitFor: UseRequest(), for: caller)
+                if let template = try StoredTemplate(found, in: version) { return template }
             }
             throw KMIPFailure(.itemNotFound, "no template has this Name: register one, or send its attributes")
         }
@@ -123,7 +122,7 @@ final class ItemCall: Sendable {
                 try checking { try rekey.replacement(of: object, id: id, for: setting.caller) }
             }
             payload = [made.identifier]
-        case .check(let use): payload = [try await object(fitFor: use, for: caller).identifier]
+        case .check(let use): payload = [try await object(objectID(), fitFor: use, for: caller).identifier]
         case .obtainLease: payload = try await lease(for: caller)
         case .locate(let search): return try await locate(search, for: caller)
         case .get(let get):
@@ -167,14 +166,14 @@ final class ItemCall: Sendable {
         { object throws(KMSError) in try self.checking { try request.input(for: object) } }
     }
 
-    private func object(fitFor use: UseRequest, for caller: ObjectCaller) async throws -> ManagedObject {
-        try await objects.describe(objectID(), for: caller) { object, now in
+    private func object(_ id: String, fitFor use: UseRequest, for caller: ObjectCaller) async throws -> ManagedObject {
+        try await objects.describe(id, for: caller) { object, now in
             use.obstacle(in: object, at: now).map(recordable)
         }
     }
 
     private func lease(for caller: ObjectCaller) async throws -> [TTLVItem] {
-        let object = try await object(fitFor: UseRequest(), for: caller)
+        let object = try await object(objectID(), fitFor: UseRequest(), for: caller)
         let seconds = UseRequest.lease(of: object, at: setting.now * 1000)
         return [
             object.identifier, TTLVItem(.leaseTime, .interval(seconds)),

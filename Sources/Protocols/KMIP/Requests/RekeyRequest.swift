@@ -53,7 +53,11 @@ struct RekeyRequest: Sendable {
             let start = (now + Int64(offset)) * 1000
             // Without an Activation Date there is nothing by which the other dates could move.
             let shift = (try? activation?.milliseconds()).map { start - $0 } ?? 0
-            for (kind, date) in object.dates.all { inherited[kind] = min(max(date + shift, 0), Milliseconds.latest) }
+            // A date that moves is the request's own, and so needs its right.
+            for (kind, date) in object.dates.all where kind != .activation && shift != 0 && settings.dates[kind] == nil
+            {
+                settings.dates[kind] = min(max(date + shift, 0), Milliseconds.latest)
+            }
             inherited.activation = nil
             if offset == 0 { settings.isActive = true } else { settings.dates.activation = start }
         } else if setsActivationDate {
@@ -62,6 +66,14 @@ struct RekeyRequest: Sendable {
             inherited.activation = nil
             settings.isActive = true
             settings.attributes.add(try activation.stored(from: version))
+        }
+        let hasEnded = [ObjectDates.Kind.protectStop, .deactivation].contains {
+            settings.dates[$0] == nil && inherited.hasCome($0, at: now * 1000)
+        }
+        guard !hasEnded else {
+            throw KMIPFailure(
+                .illegalOperation,
+                "the replacement would inherit a date that has ended the key's use: give an Offset, or new dates")
         }
         return ObjectReplacement(
             bits: template.bits ?? bits, template: settings, inheritedDates: inherited,

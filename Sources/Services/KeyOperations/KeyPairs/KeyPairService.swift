@@ -99,6 +99,10 @@ package struct KeyPairService: Sendable {
                 if runtime.view.featureLevel >= FeatureLevel.pairLabels {
                     let former = try transaction.read(KeyCertificate.self, tenant: key.tenant, name: name)?.value
                     certificate.attributes = attributes ?? CertificateAttributes(label: former?.attributes.label ?? [])
+                    // The same bytes are the same object, and that keeps its restriction.
+                    if let former, former.der == der, former.attributes.isUnmodifiable {
+                        certificate.attributes = former.attributes
+                    }
                 }
                 try transaction.put(certificate, tenant: key.tenant, name: name)
                 transaction.summary = .certificate(of: version.number, isSet: true)
