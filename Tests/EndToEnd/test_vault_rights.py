@@ -1,5 +1,6 @@
 """Who may do what through the Vault API, and its mounts."""
 
+import hashlib
 import json
 import re
 import secrets
@@ -310,6 +311,23 @@ def test_a_statement_for_one_transit_mount_opens_no_other(vault):
     for path in ("sops-prod/decrypt/main", "sops-prod/keys/new", "transit/keys/sops-notes"):
         user.post(path, sealed).refused(403)
     assert list(user.get("sys/internal/ui/mounts").data["secret"]) == ["sops/"]
+
+
+@pytest.mark.parametrize("is_confined_by_forbid", [False, True])
+def test_no_alias_captures_a_path_in_a_mount_that_its_maker_lacks(vault, is_confined_by_forbid):
+    site, who, folder = vault.site, principal(vault.tenant, "mal"), f"mal-{vault.tenant}"
+    vault.post("transit/keys/own").ok()
+    site.claviger(f"ca issue --ca .local/ca --uri {who} --out {folder}")
+    everywhere = {"tenant": vault.tenant}
+    if is_confined_by_forbid:
+        forbid = statement("forbid", who, ["manage"], keys={**everywhere, "mount": "vip", "name": "pay"})
+        site.put_policy([statement("allow", who, ["manage"], keys=everywhere), forbid], placement=vault.placement)
+    else:
+        vault.allow(["manage"], to=who, keys={**everywhere, "mount": "transit"})
+    captured = f"{vault.scope}/vip-pay-{hashlib.sha256(b'vip/pay').hexdigest()[:12]}"
+    site.claviger(f"alias set {vault.scope}/vip-pay {vault.scope}/own --identity {folder}")
+    refusal = site.claviger(f"alias set {captured} {vault.scope}/own --identity {folder}", check=False)
+    assert refusal.code == 1 and "permissionDenied" in refusal.stderr
 
 
 def test_capabilities_follow_the_policies(vault):

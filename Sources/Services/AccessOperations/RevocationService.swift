@@ -17,10 +17,10 @@ package struct RevocationService: Sendable {
         self.trustDomain = trustDomain
     }
 
-    /// Makes the placement refuse a SPIFFE ID. Returns whether it is new on the list.
+    /// Makes the placement refuse a SPIFFE ID. Returns whether it is new on the list, and whom it narrowly misses.
     package func revoke(
         _ name: String, reason: String, in placement: String, idempotencyKey: [UInt8], in context: RequestContext
-    ) async throws(KMSError) -> Written<Bool> {
+    ) async throws(KMSError) -> (change: Written<Bool>, warnings: [String]) {
         try await core.serve(.putPolicy, in: context) { call in
             let runtime = try await admit(name, reason: reason, to: placement, call: &call)
             try checkRevocable(name, in: context)
@@ -34,7 +34,8 @@ package struct RevocationService: Sendable {
                 for write in edit.writes { transaction.set(write.id, toBody: write.body) }
                 transaction.summary = .named(edit.writes.isEmpty ? .nameRevokedBefore : .nameRevoked, name)
             }
-            return Written(written.value != 0, token: written.token)
+            let warnings = PolicyService(core: core).warnings(aboutRevoking: name, at: runtime)
+            return (Written(written.value != 0, token: written.token), warnings)
         }
     }
 

@@ -34,6 +34,15 @@ def site(federation):
     return site
 
 
+def test_a_revocation_says_whom_it_narrowly_misses(site):
+    site.insist("credential create eu/acme Ann --vault")
+    tenant = f"spiffe://{TRUST_DOMAIN}/tenant/acme"
+    for name in (user("ann"), f"{tenant}/role/Ann", tenant):
+        assert f"and not {user('Ann')}: " in site.insist(f"ca revoke --uri {name} --placement eu").stderr, name
+    for name in (user("Ann"), user("An")):
+        assert "and not" not in site.insist(f"ca revoke --uri {name} --placement eu").stderr, name
+
+
 def test_nobody_is_locked_out_or_left_feeling_safe(site):
     refusals = {
         f"--uri {OPERATOR}": "lock you out",

@@ -75,6 +75,13 @@ struct ReachTests {
         #expect(reach.remainders(after: .keyState(key, only: nil)) == [])
     }
 
+    @Test func `a fenced holder has no date`() throws {
+        var reach = try reach()
+        reach.silentNodes = ["north", "west"]
+        reach.fencedNodes = ["west"]
+        #expect(reach.remainders(after: .setting).map { $0.until != nil } == [true, false])
+    }
+
     @Test func `a longer staleness of the past still counts`() throws {
         var lifecycle = LifecycleRecord()
         lifecycle.settings.formerStaleness = 30 * Self.minute

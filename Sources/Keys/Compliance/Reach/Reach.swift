@@ -41,6 +41,8 @@ package struct Reach: Sendable {
     package let now: Int64
     /// The nodes that should have the change, and have not confirmed it.
     package var silentNodes: [String] = []
+    /// Those of them whose replicas a recovery has given up.
+    package var fencedNodes: Set<String> = []
     /// The longest age that caches were ever allowed, in milliseconds.
     package var longestCacheAge: Int64 = 0
     /// The Kubernetes clusters that are on record for the keys.
@@ -94,7 +96,14 @@ package struct Reach: Sendable {
 
     var holders: [Remainder] {
         silentNodes.sorted().map { node in
-            Remainder(.holder, node, until: now + staleness) {
+            // Fenced replicas that reach only each other confirm each other's state, so no staleness bounds them.
+            guard !fencedNodes.contains(node) else {
+                return Remainder(
+                    .holder, node,
+                    withoutEnd: "holder \(node) was given up by a recovery, and may serve the former state until it "
+                        + "reaches a node that knows of that: keep it stopped, or let it reach one")
+            }
+            return Remainder(.holder, node, until: now + staleness) {
                 "holder \(node) has not confirmed the change: if it is cut off, it may serve the former state until "
                     + "\($0), by the placement's maxStaleness"
             }

@@ -220,7 +220,9 @@ struct RevocationOptions: ParsableArguments {
         let subject = name.uri
         FederationOptions.warnUnlessCaller(subject)
         try await federation.use(needing: Self.feature) { client in
-            let isChanged = try await client.setRevoked(isRevoked, name: subject, reason: reason, in: placement)
+            let reply = try await client.setRevoked(isRevoked, name: subject, reason: reason, in: placement)
+            let isChanged = reply.changed
+            for warning in reply.warnings { Console.complain("warning: \(warning)") }
             let grants = await IssuedGrants(by: subject, only: placement, client: client)
             let result = Result(
                 subject: subject, revoked: isRevoked, changed: isChanged, grants: grants.rows,

@@ -13,9 +13,8 @@ package enum WithdrawalMethod: String, CaseIterable, Sendable {
 
 extension FailoverClient {
     /// Puts a SPIFFE ID on the list of what one placement refuses, or takes it off. Only holders are sent the name.
-    /// Returns whether that changed the list.
     package func setRevoked(_ isRevoked: Bool, name: String, reason: String = "", in placement: String)
-        async throws(ClientError) -> Bool
+        async throws(ClientError) -> Claviger_V1_RevokeNameResponse
     {
         var request = Claviger_V1_RevokeNameRequest()
         request.placement = placement
@@ -23,9 +22,7 @@ extension FailoverClient {
         request.reason = reason
         request.idempotencyKey = Data(Self.newIdempotencyKey())
         let method: WithdrawalMethod = isRevoked ? .revokeName : .unrevokeName
-        let reply: Claviger_V1_RevokeNameResponse = try await send(
-            method.path, request, toKey: placement + "/", isWrite: true, timeout: nil)
-        return reply.changed
+        return try await send(method.path, request, toKey: placement + "/", isWrite: true, timeout: nil)
     }
 
     /// All pages of the names that a placement refuses.

@@ -55,6 +55,9 @@ package nonisolated struct Claviger_V1_RevokeNameResponse: Sendable {
 
   package var consistencyToken: Data = Data()
 
+  /// The callers that a revocation misses, although its name is much like theirs.
+  package var warnings: [String] = []
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -320,7 +323,7 @@ nonisolated extension Claviger_V1_RevokeNameRequest: SwiftProtobuf.Message, Swif
 
 nonisolated extension Claviger_V1_RevokeNameResponse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".RevokeNameResponse"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}changed\0\u{3}consistency_token\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}changed\0\u{3}consistency_token\0\u{1}warnings\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -330,6 +333,7 @@ nonisolated extension Claviger_V1_RevokeNameResponse: SwiftProtobuf.Message, Swi
       switch fieldNumber {
       case 1: try { try decoder.decodeSingularBoolField(value: &self.changed) }()
       case 2: try { try decoder.decodeSingularBytesField(value: &self.consistencyToken) }()
+      case 3: try { try decoder.decodeRepeatedStringField(value: &self.warnings) }()
       default: break
       }
     }
@@ -342,12 +346,16 @@ nonisolated extension Claviger_V1_RevokeNameResponse: SwiftProtobuf.Message, Swi
     if !self.consistencyToken.isEmpty {
       try visitor.visitSingularBytesField(value: self.consistencyToken, fieldNumber: 2)
     }
+    if !self.warnings.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.warnings, fieldNumber: 3)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   package static func ==(lhs: Claviger_V1_RevokeNameResponse, rhs: Claviger_V1_RevokeNameResponse) -> Bool {
     if lhs.changed != rhs.changed {return false}
     if lhs.consistencyToken != rhs.consistencyToken {return false}
+    if lhs.warnings != rhs.warnings {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

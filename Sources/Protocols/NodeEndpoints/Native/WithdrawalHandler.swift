@@ -34,15 +34,15 @@ package struct WithdrawalHandler: NativeHandler {
     {
         let key = Array(request.idempotencyKey)
         let written: Written<Bool>
+        var reply = Claviger_V1_RevokeNameResponse()
         if isRevoked {
-            written = try await revocations.revoke(
+            (written, reply.warnings) = try await revocations.revoke(
                 request.subject, reason: request.reason, in: request.placement, idempotencyKey: key, in: context)
         } else {
             guard request.reason.isEmpty else { throw KMSError(.invalidRequest, "only RevokeName accepts a reason") }
             written = try await revocations.unrevoke(
                 request.subject, in: request.placement, idempotencyKey: key, in: context)
         }
-        var reply = Claviger_V1_RevokeNameResponse()
         reply.changed = written.value
         reply.consistencyToken = Data(written.token.encoded)
         return reply

@@ -18,7 +18,19 @@ package enum NearMisses {
             guard let twin = twin(of: principal), !known.contains(twin),
                 statement.principals.contains(where: { $0.text == twin })
             else { return nil }
-            return "statement \(statement.id) forbids \(twin), and not \(principal): a user is not a role of that name"
+            return "statement \(statement.id) forbids \(twin), and not \(principal): \(kindMatters)"
+        }
+    }
+
+    /// A sentence for each known principal that the revocation of a name misses, as a forbid of that name would. The
+    /// beginning of a name, such as a tenant's, revokes nobody either.
+    package static func warnings(aboutRevoking name: String, among known: Set<String>) -> [String] {
+        guard !known.contains(name) else { return [] }
+        return known.sorted().compactMap { principal in
+            let miss = "this revokes \(name), and not \(principal)"
+            if isAlike(principal, name) { return "\(miss): \(caseMatters)" }
+            if twin(of: principal).map({ isAlike($0, name) }) == true { return "\(miss): \(kindMatters)" }
+            return principal.hasPrefix(name + "/") ? "\(miss): a revocation covers one whole name" : nil
         }
     }
 
@@ -48,6 +60,7 @@ package enum NearMisses {
     }
 
     private static let caseMatters = "capitals and small letters differ"
+    private static let kindMatters = "a user is not a role of that name"
 
     /// The role with the name of this user, or the reverse.
     private static func twin(of principal: String) -> String? {

@@ -20,6 +20,12 @@ extension PolicyService {
         }
     }
 
+    /// The users and roles of the placement that the revocation of this name misses by its spelling, a sentence each.
+    func warnings(aboutRevoking name: String, at runtime: PlacementRuntime) -> [String] {
+        let known = existingPrincipals(in: Partner.trustDomain(of: name), at: runtime)
+        return Array(NearMisses.warnings(aboutRevoking: name, among: known).prefix(Self.mostWarningsOfStatement))
+    }
+
     /// The principals that the policy's forbids miss by their spelling. Those that an allow spells out count too,
     /// because a workload's name is stored nowhere else.
     func missedPrincipals(of policy: Policy, at runtime: PlacementRuntime) -> [String] {

@@ -43,6 +43,8 @@ package struct ReachService: Sendable {
             let withdrawal = try change.withdrawal(of: key)
             let holders = runtime.view.holders
             reach.silentNodes = holders.map(\.node)
+            let directory = core.directory.state
+            reach.fencedNodes = Set(holders.filter { directory.isFenced(replica: $0.replica) }.map(\.node))
             // Nobody waits for holders whose silence would not matter, as for a key that is in full use.
             if reach.remainders(after: withdrawal).contains(where: { $0.kind == .holder }) {
                 let query = AppliedIndexQuery(placement: runtime.name, index: runtime.appliedToken.index, core: core)
