@@ -135,7 +135,7 @@ def test_a_date_needs_the_right_of_the_change_that_it_causes(acme, attribute, ac
     with colleague(acme, actions=[action]) as client:
         client.add(made, attribute, LATER)
     records = acme.site.claviger(f"audit search eu --tenant {acme.caller.tenant} --action {action} --format json")
-    assert f"{attribute} 2096-10-02T07:06:40.000Z" in records.stdout
+    assert f"{attribute} 2096-10-02T07:06:40.000Z" in records.text
 
 
 def test_stopping_a_key_that_opens_until_a_later_date_needs_the_right_to_disable(acme):

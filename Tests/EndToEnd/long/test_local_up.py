@@ -14,5 +14,6 @@ def test_a_federation_starts_in_an_empty_folder(programs):
         written.write_text(on_free_ports(written, federation.ports))
 
         federation.claviger("local", "up", "--timeout", "120")
+        federation.allow(placement="us", tenant="acme", actions=["manage"])
         federation.claviger("key", "create", "us/acme/orders")
         assert [node["state"] for node in federation.json("local", "status")] == ["running"] * 6

@@ -7,6 +7,7 @@ from pathlib import Path
 
 import pytest
 from aws_site import HOLDERS, works
+from grpc_calls import search
 from vault_site import VaultSite, principal
 
 from local_federation import ROOT, wait_for
@@ -145,7 +146,7 @@ def test_no_way_that_nodes_control_takes_a_name_abroad(site):
 
 def test_a_placement_records_in_full_whom_it_knows_or_who_asks_for_its_keys(site):
     def callers(placement):
-        return {row["principal"] for row in site.json(f"audit search {placement}")}
+        return {row["principal"] for row in search(site.federation, placement)}
 
     site.claviger("approval list eu --identity person", check=False)
     site.claviger("approval list us --identity person", check=False)

@@ -5,7 +5,7 @@ from datetime import UTC, datetime
 
 from aws_site import HOLDERS
 from console_pages import record_cluster
-from disasters import NORTH
+from disasters import CENTRAL
 from publication_site import PublicationSite
 from releases import released
 from restore_site import CUSTODIANS, RestoreSite
@@ -142,9 +142,9 @@ def test_former_custodians_authorities_and_nodes_are_named(four):
     assert site.claviger("ca trust --identity app --add old/ca.pem").stderr == ""
     assert "accepts a removed authority" in site.claviger("ca trust --identity app --remove old/ca.pem").stderr
 
-    four.kill(NORTH)
-    said = site.claviger(f"node replace {NORTH} --with spare --abandon {NORTH}").stderr
-    assert f"node {NORTH} may not know that it is removed" in said and "clients do not learn" in said
+    four.kill(CENTRAL)
+    said = site.claviger(f"node replace {CENTRAL} --with spare --abandon {CENTRAL}").stderr
+    assert f"node {CENTRAL} may not know that it is removed" in said and "clients do not learn" in said
 
 
 def test_a_node_that_cannot_tell_does_not_pass_for_one_that_has_found_nothing(new_federation, programs):
