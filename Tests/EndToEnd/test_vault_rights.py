@@ -313,21 +313,16 @@ def test_a_statement_for_one_transit_mount_opens_no_other(vault):
     assert list(user.get("sys/internal/ui/mounts").data["secret"]) == ["sops/"]
 
 
-@pytest.mark.parametrize("is_confined_by_forbid", [False, True])
-def test_no_alias_captures_a_path_in_a_mount_that_its_maker_lacks(vault, is_confined_by_forbid):
-    site, who, folder = vault.site, principal(vault.tenant, "mal"), f"mal-{vault.tenant}"
-    vault.post("transit/keys/own").ok()
-    site.claviger(f"ca issue --ca .local/ca --uri {who} --out {folder}")
-    everywhere = {"tenant": vault.tenant}
-    if is_confined_by_forbid:
-        forbid = statement("forbid", who, ["manage"], keys={**everywhere, "mount": "vip", "name": "pay"})
-        site.put_policy([statement("allow", who, ["manage"], keys=everywhere), forbid], placement=vault.placement)
-    else:
-        vault.allow(["manage"], to=who, keys={**everywhere, "mount": "transit"})
-    captured = f"{vault.scope}/vip-pay-{hashlib.sha256(b'vip/pay').hexdigest()[:12]}"
-    site.claviger(f"alias set {vault.scope}/vip-pay {vault.scope}/own --identity {folder}")
-    refusal = site.claviger(f"alias set {captured} {vault.scope}/own --identity {folder}", check=False)
-    assert refusal.code == 1 and "permissionDenied" in refusal.stderr
+@pytest.mark.parametrize("path", ["vip/pay", "transit/Pay"])
+def test_no_alias_captures_a_path_whose_mount_its_name_hides(vault, path):
+    vault.post("sys/mounts/vip", {"type": "transit"}).ok()
+    sealed = vault.post("transit/encrypt/own", PLAINTEXT).data
+    captured = f"{path.lower().replace('/', '-')}-{hashlib.sha256(path.encode()).hexdigest()[:12]}"
+    vault.site.claviger(f"alias set {vault.scope}/{captured} {vault.scope}/own")
+    settled(vault)
+    for route, body in [("keys", None), ("encrypt", PLAINTEXT), ("decrypt", sealed), ("datakey/plaintext", None)]:
+        vault.post(path.replace("/", f"/{route}/"), body).refused(400, "an alias has the name")
+    vault.get(path.replace("/", "/keys/")).refused(400, "an alias has the name")
 
 
 def test_capabilities_follow_the_policies(vault):

@@ -46,6 +46,7 @@ VERSIONS = {
     "successors": [version("v1beta1", WIDE, served=False), version("v1", WIDE, storage=True)],
     "moveds": [version("v1beta1", WIDE), version("v1", NARROW, storage=True)],
     "trimmeds": [version("v1beta1", WIDE), version("v1", NARROW, storage=True)],
+    "burieds": [version("v1beta1", WIDE, served=False), version("v1", NARROW, storage=True)],
     "lossies": [version("v1beta1", WIDE), version("v1", WIDE, storage=True)],
     "newdefaults": [version("v1beta1", WIDE), version("v1", DEFAULTING, storage=True)],
     "unserveds": [version("v1beta1", WIDE, storage=True, served=False), version("v1", NARROW)],
@@ -90,9 +91,10 @@ class Cluster:
             if plural in CONVERTED:
                 definition["spec"]["conversion"] = self.webhooks.converting(self._convert)
             self.api.request(f"{DEFINITIONS}/{plural}.example.com", method="PUT", body=definition)
-        definition = self.api.request(f"{DEFINITIONS}/trimmeds.example.com")
-        definition["status"]["storedVersions"] = ["v1"]
-        self.api.request(f"{DEFINITIONS}/trimmeds.example.com/status", method="PUT", body=definition)
+        for plural in ("trimmeds", "burieds"):
+            definition = self.api.request(f"{DEFINITIONS}/{plural}.example.com")
+            definition["status"]["storedVersions"] = ["v1"]
+            self.api.request(f"{DEFINITIONS}/{plural}.example.com/status", method="PUT", body=definition)
         for name, spec in SPECS.items():
             self.api.request(
                 "/api/v1/namespaces/default/secrets", body={"metadata": {"name": name}, "stringData": spec}
@@ -242,6 +244,7 @@ def test_custom_resources_with_two_versions_are_equal_in_every_field(cluster, pl
         ("moveds", {"plain"}, "default/full: skipped, because storing it anew would remove spec.password of version"),
         ("trimmeds", {"plain"}, "default/full: skipped, because storing it anew would remove spec.password of version"),
         ("lossies", {"plain"}, "default/full: skipped, because storing it anew would remove spec.password of version"),
+        ("burieds", set(), "written through example.com/v1beta1, which is not served, and a write could remove"),
         ("newdefaults", set(), "default/plain: skipped, because a write would add spec.colour;"),
         ("unserveds", set(), "skipped, because its storage version v1beta1 is not served"),
         ("hiddens", set(), "skipped, because objects may be stored at v1beta1, which is not served"),

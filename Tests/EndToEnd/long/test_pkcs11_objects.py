@@ -122,7 +122,8 @@ def test_what_attributes_forbid_stays_forbidden_by_every_route(host):
     certificate = host.store(certificate_of(host, key))
     _, free = host.generate(LABEL="Free")
     fixed = host.store(stored := certificate_of(host, free), MODIFIABLE=False)
-    assert host.store(stored, LABEL="Again") == fixed
+    with refused("ATTRIBUTE_VALUE_INVALID"):
+        host.store(stored, LABEL="Again")
     issuer = host.store(foreign_certificate(), MODIFIABLE=False)
     assert host.attributes(public, "MODIFIABLE", "DESTROYABLE", "VERIFY") == [NO] * 3
     for handle, attribute in [(key, "LABEL"), (public, "ID"), (certificate, "ID"), (free, "ID"), (fixed, "LABEL")]:

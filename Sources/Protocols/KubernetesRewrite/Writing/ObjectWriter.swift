@@ -95,17 +95,22 @@ struct ObjectWriter {
         return Self.outcome(of: answer)
     }
 
-    /// Without the definition, only an object's managed fields tell of a version that is no longer served.
+    /// Only an object's managed fields tell that it may have fields of a version that is no longer served.
     private func refuseHiddenVersions(of object: JSON) throws(Stop) {
-        guard plan.mayHaveHiddenVersions else { return }
-        let served = resource.servedVersions.map { "\(resource.group)/\($0)" }
+        guard plan.hiddenVersions != [] else { return }
         let used = (object["metadata"]?["managedFields"]?.elements ?? []).compactMap { $0["apiVersion"]?.text }
-        let hidden = used.first { !served.contains($0) }
+        let hidden = used.first { apiVersion in
+            let version = String(apiVersion.dropFirst(resource.group.count + 1))
+            return plan.hiddenVersions?.contains(version) ?? !resource.servedVersions.contains(version)
+        }
         guard used.isEmpty || hidden != nil else { return }
         let doubt = hidden.map { "it was written through \(Excerpt.of($0)), which is not served" }
-        throw .skipped(
-            "\(doubt ?? "no managed fields tell its version"), and its CustomResourceDefinition may not be read; "
-                + "grant the roles in topology/kubernetes/rewrite-rbac.yaml")
+        let remedy =
+            plan.hiddenVersions.map {
+                "a write could remove fields; serve \(Excerpt.of($0.joined(separator: ", "))) during the rewrite"
+            }
+            ?? "its CustomResourceDefinition may not be read; grant the roles in topology/kubernetes/rewrite-rbac.yaml"
+        throw .skipped("\(doubt ?? "no managed fields tell its version"), and \(remedy)")
     }
 
     private static func fields(of answer: HTTPAnswer) throws -> JSON {

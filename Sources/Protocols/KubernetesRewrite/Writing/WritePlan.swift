@@ -11,8 +11,8 @@ struct WritePlan {
     var needsDryRun = true
     /// Versions at which an object may still be stored, with fields that the storage version would drop.
     var earlierVersions: [String] = []
-    /// Whether the resource may have further versions, which are not served and so cannot be examined.
-    var mayHaveHiddenVersions = false
+    /// Further such versions, which are not served and so cannot be examined. Nil if their names are not known.
+    var hiddenVersions: [String]? = []
 }
 
 extension WritePlan {
@@ -45,17 +45,18 @@ extension WritePlan {
                 message: "skipped, because its storage version \(Excerpt.of(storage.name)) is not served, and a write "
                     + "through another version could remove fields; serve that version")
         }
+        let earlier = versions.filter { !$0.isStorage && !isLossless(from: $0, to: storage) }
+        let unserved = earlier.filter { !$0.isServed }
+        // People edit this list by hand, so it can only add a doubt. Each object has to dispel the others.
         let stored = definition["status"]?.texts("storedVersions") ?? []
-        // People edit that list by hand, so it is believed only where no object can be examined.
-        let earlier = versions.filter { ($0.isServed || stored.contains($0.name)) && !$0.isStorage }
-            .filter { !isLossless(from: $0, to: storage) }
-        if let hidden = earlier.first(where: { !$0.isServed }) {
+        if let hidden = unserved.first(where: { stored.contains($0.name) }) {
             throw ResourceRefusal(
                 message: "skipped, because objects may be stored at \(Excerpt.of(hidden.name)), which is not served, "
-                    + "and a write could remove their fields; serve that version, or remove it from "
-                    + "status.storedVersions once its objects are migrated")
+                    + "and a write could remove their fields; serve that version during the rewrite")
         }
-        self.init(version: chosen.name, earlierVersions: earlier.map(\.name))
+        self.init(
+            version: chosen.name, earlierVersions: earlier.filter(\.isServed).map(\.name),
+            hiddenVersions: unserved.map(\.name))
     }
 
     /// Plans from the discovery document of the resource's version, which every user may read. It tells the storage
@@ -70,6 +71,6 @@ extension WritePlan {
         guard let storage else { return nil }
         self.init(
             version: storage, earlierVersions: resource.servedVersions.filter { $0 != storage },
-            mayHaveHiddenVersions: true)
+            hiddenVersions: nil)
     }
 }

@@ -38,26 +38,4 @@ package struct AliasName: Hashable, Sendable, CustomStringConvertible {
     func target(of key: Key?) -> AccessTarget {
         AccessTarget(placement: placement, tenant: tenant, key: name, tags: key?.tags ?? [])
     }
-
-    /// The transit paths that the alias may capture, if its name ends like one that a path produces. The digest does
-    /// not tell which path that is. So it stands for every path, and for each one that a statement forbids.
-    func capturedPaths(for key: Key, under policies: CompiledPolicies) -> [AccessTarget] {
-        let digest = name.utf8.split(separator: UInt8(ascii: "-")).last.map(Array.init) ?? []
-        guard digest.count == MountPath.digestDigits, digest.allSatisfy("0123456789abcdef".utf8.contains) else {
-            return []
-        }
-        func path(mount: String, name: String?) -> AccessTarget {
-            var path = target(of: key)
-            path.mount = mount
-            path.nameInMount = name ?? "*"
-            return path
-        }
-        let forbidden = policies.policies.flatMap(\.statements).compactMap { statement -> AccessTarget? in
-            guard statement.effect == .forbid, let mount = statement.keys.mount?.text,
-                name.hasPrefix(MountPath.stem(of: String("\(mount)/".prefix { $0 != "*" })))
-            else { return nil }
-            return path(mount: mount, name: statement.keys.name?.text)
-        }
-        return [path(mount: "*", name: nil)] + forbidden
-    }
 }

@@ -35,9 +35,6 @@ package struct AliasService: Sendable {
             call.record.effect = .key(.alias(name.name))
             let (runtime, key) = try await core.admitToKey(keyText, reading: .quorum, call: &call)
             try authorize(name: name, for: key, call: &call)
-            for path in name.capturedPaths(for: key, under: runtime.view.policies) {
-                try core.authorizeAlso(path, call: &call)
-            }
             let now = core.wallClock()
             var alias = Alias(key: key.id, createdAt: now, updatedAt: now)
             var earlier: StoredResource<Alias>?

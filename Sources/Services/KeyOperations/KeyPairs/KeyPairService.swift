@@ -101,6 +101,11 @@ package struct KeyPairService: Sendable {
                     certificate.attributes = attributes ?? CertificateAttributes(label: former?.attributes.label ?? [])
                     // The same bytes are the same object, and that keeps its restriction.
                     if let former, former.der == der, former.attributes.isUnmodifiable {
+                        guard attributes ?? former.attributes == former.attributes else {
+                            throw KMSError(
+                                .invalidRequest,
+                                "the certificate of \(key.name) was stored as not modifiable: remove it first")
+                        }
                         certificate.attributes = former.attributes
                     }
                 }

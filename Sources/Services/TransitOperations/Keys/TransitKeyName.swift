@@ -39,6 +39,13 @@ package struct TransitKeyName: Hashable, Sendable {
         if found.name == key, !NameRules.same(found.transit.spelling, spelling) {
             return KMSError(reason: .differentKeyExists, "\(key) belongs to another path: choose another name")
         }
+        // The digest hides the mount from whoever decides about an alias, so anybody could have drawn the path's callers.
+        if found.name != key, !spelling.isEmpty {
+            return KMSError(
+                reason: .differentKeyExists,
+                "an alias has the name \(key), and stands for no key at this path: remove it, or use its key's own path"
+            )
+        }
         guard TransitKeyType(of: found.specification) == nil else { return nil }
         let kind = "\(found.algorithm.rawValue) with purpose \(found.purpose.rawValue)"
         return KMSError(reason: .wrongPurpose, "\(key) is \(kind), which is not supported by the transit engine")
