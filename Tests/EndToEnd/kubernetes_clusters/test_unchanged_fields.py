@@ -358,7 +358,7 @@ def test_no_built_in_object_is_skipped(cluster):
 
     report = json.loads(cluster.rewrite("--output", "json").stdout)
 
-    unsafe = ("moveds", "lossies", "newdefaults", "unserveds", "hiddens")
+    unsafe = ("trimmeds", "burieds", "moveds", "lossies", "newdefaults", "unserveds", "hiddens")
     assert {problem["resource"] for problem in report["problems"]} == {f"{name}.example.com" for name in unsafe}, report
     done = {row["resource"] for row in report["resources"]}
     assert done >= {"pods", "services", "deployments.apps", "clusterroles.rbac.authorization.k8s.io"}
