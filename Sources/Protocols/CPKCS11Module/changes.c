@@ -111,8 +111,10 @@ CK_RV C_SetAttributeValue(CK_SESSION_HANDLE handle, CK_OBJECT_HANDLE target, con
     if (result == CKR_OK) result = begin_change(entered, true, &request);
     if (result == CKR_OK) result = object_put_reference(target, &request);
     if (result == CKR_OK && !token_has_revision_1()) result = CKR_ATTRIBUTE_READ_ONLY;
-    if (result == CKR_OK) put_template(&request, attributes, count);
-    if (result == CKR_OK) result = daemon_ask(REQUEST_SET_ATTRIBUTES, &request, &reply);
+    if (result == CKR_OK) {
+        put_template(&request, attributes, count);
+        result = daemon_ask(REQUEST_SET_ATTRIBUTES, &request, &reply);
+    }
     reader fields = reading(&reply);
     for (uint64_t left = take_number(&fields, 4); result == CKR_OK && left > 0; left--) {
         CK_OBJECT_HANDLE changed = 0;

@@ -39,7 +39,7 @@ package struct TransitKeyName: Hashable, Sendable {
         if found.name == key, !NameRules.same(found.transit.spelling, spelling) {
             return KMSError(reason: .differentKeyExists, "\(key) belongs to another path: choose another name")
         }
-        // The digest hides the mount from whoever decides about an alias, so anybody could have drawn the path's callers.
+        // No policy can tell the mount from an alias's name, so anybody could have drawn the path's callers to a key.
         if found.name != key, !spelling.isEmpty {
             return KMSError(
                 reason: .differentKeyExists,
