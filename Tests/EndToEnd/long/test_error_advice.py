@@ -60,9 +60,9 @@ def test_wrong_usage_that_shows_at_run_time_prints_the_usage_of_its_command(nowh
     assert "See 'claviger backup init --help'" in text
 
 
-@pytest.mark.parametrize("command", ["up", "status"])
-def test_a_missing_default_topology_names_the_option(nowhere: Federation, command: str) -> None:
-    assert "--topology" in refusal(nowhere, f"local {command}")
+def test_a_missing_topology_names_the_option_or_the_file(nowhere: Federation) -> None:
+    assert "--topology" in refusal(nowhere, "local status")
+    assert "missing.yaml" in refusal(nowhere, "local up --topology missing.yaml")
 
 
 def test_a_directory_without_an_authority_is_told_what_it_must_have(nowhere: Federation) -> None:
