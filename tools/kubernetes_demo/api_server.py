@@ -124,5 +124,5 @@ def _make_credentials(federation: Federation) -> None:
     (federation.folder / "tokens.csv").write_text(tokens, encoding="utf-8")
     for file in ("serving.key", "accounts.key"):
         federation.run("openssl", "ecparam", "-name", "prime256v1", "-genkey", "-noout", "-out", file)
-    names = ["-subj", "/CN=kube-apiserver", "-addext", f"subjectAltName=IP:{HOST}"]
+    names = ["-subj", "/CN=kube-apiserver", "-addext", f"subjectAltName=IP:{HOST},DNS:localhost"]
     federation.run("openssl", "req", "-x509", "-key", "serving.key", *names, "-out", "serving.crt")

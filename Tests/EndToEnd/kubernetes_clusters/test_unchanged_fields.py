@@ -53,6 +53,8 @@ VERSIONS = {
     "hiddens": [version("v1beta1", WIDE, served=False), version("v1", NARROW, storage=True)],
 }
 CONVERTED = ("converteds", "lossies")
+# These keep their one version until a test changes them.
+OTHERS = ("mutateds", "leavings", "upgradeds")
 
 
 class Cluster:
@@ -75,12 +77,12 @@ class Cluster:
         self.api.start()
 
     def _fill(self):
-        for plural in [*VERSIONS, "mutateds", "leavings"]:
+        for plural in [*VERSIONS, *OTHERS]:
             names = {"plural": plural, "kind": plural.title()}
             versions = [version("v1beta1", WIDE, storage=True)]
             spec = {"group": "example.com", "scope": "Namespaced", "names": names, "versions": versions}
             self.api.request(DEFINITIONS, body={"metadata": {"name": f"{plural}.example.com"}, "spec": spec})
-        for plural in [*VERSIONS, "mutateds", "leavings"]:
+        for plural in [*VERSIONS, *OTHERS]:
             wait_for(f"{plural} are served", lambda plural=plural: self.succeeds(self.path(plural)))
             for name, spec in SPECS.items():
                 kind = {"apiVersion": "example.com/v1beta1", "kind": plural.title()}
@@ -312,6 +314,45 @@ def test_a_webhook_that_is_installed_during_the_rewrite_stops_it(cluster):
     assert result.code == 1 and "may have begun to change secrets" in result.stderr, result.text + result.stderr
 
 
+def test_an_object_that_gets_a_field_of_a_new_storage_version_during_the_rewrite_keeps_it(cluster):
+    api, writes = cluster.api, []
+    upgraded = f"{cluster.path('upgradeds', 'v1')}/plain"
+
+    def has_colour():
+        item = api.request(upgraded)
+        api.request(upgraded, method="PUT", body={**item, "spec": {**item["spec"], "colour": "red"}})
+        return "colour" in api.request(upgraded)["spec"]
+
+    def upgrade():
+        definition = api.request(f"{DEFINITIONS}/upgradeds.example.com")
+        newer = version("v1", {**WIDE, "colour": TEXT}, storage=True)
+        definition["spec"]["versions"] = [version("v1beta1", WIDE), newer]
+        api.request(f"{DEFINITIONS}/upgradeds.example.com", method="PUT", body=definition)
+        wait_for("the new version is served", lambda: cluster.succeeds(upgraded))
+        wait_for("the new version is stored", has_colour)
+
+    def observe(request):
+        if request["name"] == "full":
+            writes.append(request["dryRun"])
+            # The first two writes are probes. The third comes after the list that also has the other object.
+            if not request["dryRun"] and writes.count(False) == 3:
+                upgrade()
+
+    webhook = {**cluster.webhooks.observing(["upgradeds"], observe), "timeoutSeconds": 30}
+    api.request(VALIDATORS, body={"metadata": {"name": "upgrade"}, "webhooks": [webhook]})
+    path = f"{cluster.path('upgradeds')}/full"
+    wait_for(
+        "updates are watched",
+        lambda: api.request(f"{path}?dryRun=All", method="PUT", body=api.request(path)) and writes,
+    )
+    result = cluster.rewrite("--resource", "upgradeds")
+    api.request(f"{VALIDATORS}/upgrade", method="DELETE")
+
+    assert api.request(upgraded)["spec"] == {**SPECS["plain"], "colour": "red"}
+    assert result.code == 1 and "have changed during the rewrite" in result.text, result.text + result.stderr
+    assert cluster.rewrite("--resource", "upgradeds").code == 0
+
+
 def test_the_objects_of_a_definition_that_is_being_deleted_are_rewritten(cluster):
     path = f"{cluster.path('leavings')}/full"
     kept = cluster.api.request(path)
@@ -334,6 +375,17 @@ def test_the_objects_of_a_definition_that_is_being_deleted_are_rewritten(cluster
 
     assert (result.code, cluster.encrypted("leavings")) == (0, {"full"}), result.text + result.stderr
     assert cluster.api.request(path)["spec"] == SPECS["full"]
+
+
+def test_the_name_of_the_server_may_end_in_a_dot(cluster):
+    settings = json.loads(cluster.api.kubeconfig.read_text())
+    settings["clusters"][0]["cluster"]["tls-server-name"] = "LOCALHOST."
+    file = cluster.federation.folder / "dotted.kubeconfig"
+    file.write_text(json.dumps(settings))
+
+    result = cluster.rewrite("--resource", "narrowers", kubeconfig=file)
+
+    assert result.code == 0, result.text + result.stderr
 
 
 def test_no_built_in_object_is_skipped(cluster):

@@ -10,6 +10,7 @@ struct PruningSchemaTests {
         (#""properties": {"a": {}, "b": {}}"#, #""properties": {"a": {}}"#),
         (#""properties": {"a": {"properties": {"b": {}}}}"#, #""properties": {"a": {}}"#),
         (#""properties": {"a": {"nullable": true}}"#, #""properties": {"a": {}}"#),
+        (#""properties": {"\u00e9": {}, "e\u0301": {}}"#, #""properties": {"\u00e9": {}}"#),
         (#""items": {"properties": {"a": {}}}"#, #""items": {}"#),
         (#""additionalProperties": {}"#, #""properties": {"a": {}}"#),
         (#""additionalProperties": {"properties": {"a": {}}}"#, #""additionalProperties": true"#),

@@ -142,7 +142,7 @@ struct ResourceRewriter {
     /// both before and after it.
     private mutating func plan() async throws {
         do {
-            writer = .success(ObjectWriter(resource, plan: try await planner.plan(for: resource)))
+            writer = .success(try await ObjectWriter(resource, planner: planner))
         } catch let refusal as ResourceRefusal {
             writer = .failure(refusal)
         }
@@ -159,6 +159,13 @@ struct ResourceRewriter {
     /// Returns nil, and clears the token, if the list must begin again.
     private mutating func page(after token: inout String?, atMost limit: Int = .max) async throws -> ObjectPage? {
         try await plan()
+        let page = try await readPage(after: &token, atMost: limit)
+        // The first plan has chosen the version of the list. That of the writes must be younger than the objects.
+        if page?.objects.isEmpty == false, (try? writer.get())?.examines == true { try await plan() }
+        return page
+    }
+
+    private mutating func readPage(after token: inout String?, atMost limit: Int) async throws -> ObjectPage? {
         var isTokenFresh = false
         while true {
             let query = "?limit=\(min(pageSize, limit))" + (token.map { "&continue=\(APIRequest.escaped($0))" } ?? "")

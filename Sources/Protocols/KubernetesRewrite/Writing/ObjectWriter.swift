@@ -28,16 +28,21 @@ struct ObjectWriter {
     /// With the version of the plan.
     let resource: APIResource
     private let plan: WritePlan
+    private let planner: WritePlanner
 
     /// Whether each object is compared before and after its write.
     var examines: Bool { plan.needsDryRun }
 
-    init(_ resource: APIResource, plan: WritePlan) {
+    /// Throws `ResourceRefusal` if no object of the resource can be written safely.
+    init(_ resource: APIResource, planner: WritePlanner) async throws {
+        plan = try await planner.plan(for: resource)
         self.resource = resource.through(plan.version)
-        self.plan = plan
+        self.planner = planner
     }
 
     /// Throws `RewriteFailure` if the write has changed a field after all, so that no further object suffers.
+    ///
+    /// - Parameter object: as it was listed before this writer was made.
     func write(_ object: ObjectMetadata, sending send: Send) async throws -> Outcome {
         guard plan.needsDryRun else {
             return Self.outcome(of: try await send(.metadata(of: resource.path(of: object), patch: .object([]))))
@@ -58,9 +63,11 @@ struct ObjectWriter {
     private func examineAndWrite(_ object: ObjectMetadata, sending send: Send) async throws -> Outcome {
         let path = resource.path(of: object)
         let before = try Self.fields(of: await send(APIRequest(target: path)))
+        let state = before["metadata"]?["resourceVersion"]
+        if state?.text != object.resourceVersion { try await confirmPlan() }
         try refuseHiddenVersions(of: before)
         // With this, the API server refuses the patch for any other state than the one that was examined.
-        let patch = JSON(["metadata": JSON(["resourceVersion": before["metadata"]?["resourceVersion"]])])
+        let patch = JSON(["metadata": JSON(["resourceVersion": state])])
         func dryRun(_ path: String) async throws -> JSON {
             try Self.fields(of: await send(APIRequest(target: "\(path)?dryRun=All", patch: patch)))
         }
@@ -93,6 +100,17 @@ struct ObjectWriter {
                     + "mutating webhook that treats dry runs differently")
         }
         return Self.outcome(of: answer)
+    }
+
+    /// A plan covers only what was written before it. A later state can have fields of a version that it does not know,
+    /// and no dry run through the versions that it knows would show their loss.
+    private func confirmPlan() async throws {
+        do {
+            if try await planner.plan(for: resource) == plan { return }
+        } catch is ResourceRefusal {
+            // The next run names the cause.
+        }
+        throw Stop.skipped("both it and its resource have changed during the rewrite; run the command again")
     }
 
     /// Only an object's managed fields tell that it may have fields of a version that is no longer served.

@@ -29,7 +29,9 @@ package struct PruningSchema {
             return true
         }
         let names = (fieldNames + other.fieldNames).filter { !isResource || !Self.implicitFields.contains($0) }
-        let parts = Set(names).map { (field($0), other.field($0)) } + [(unnamed, other.unnamed), (items, other.items)]
+        // Kubernetes compares names by their bytes, whereas strings are equal in every normal form of Unicode.
+        let distinct = Set(names.map { Array($0.utf8) }).map { String(decoding: $0, as: UTF8.self) }
+        let parts = distinct.map { (field($0), other.field($0)) } + [(unnamed, other.unnamed), (items, other.items)]
         return parts.allSatisfy { own, theirs in
             guard let theirs else { return true }
             return own?.keepsAll(of: theirs) ?? false

@@ -4,7 +4,7 @@ import StrictJSON
 import YAMLGuard
 
 /// How the objects of one resource are written so that none of their fields changes.
-struct WritePlan {
+struct WritePlan: Equatable {
     /// The version through which the patch goes. The API server drops the fields that its schema lacks.
     let version: String
     /// Whether each object is first compared with the result of a dry run. That shows defaults and admission.

@@ -26,7 +26,8 @@ package struct ForeignServerTLS: Sendable {
     package func handler(for host: String) throws -> NIOSSLClientHandler {
         // An address is compared with the certificate, but is no name for the handshake.
         let name = requiredName ?? host
-        let announced = HostKind(name) == .name ? name : nil
+        // Servers written in Go end a handshake whose name has a final dot, which RFC 6066 forbids.
+        let announced = HostKind(name) == .name ? String(name.dropLast(name.hasSuffix(".") ? 1 : 0)) : nil
         guard let requiredName else { return try NIOSSLClientHandler(context: context, serverHostname: announced) }
         return try ._makeSSLClientHandler(context: context, serverHostname: announced) { certificate, channel in
             channel.eventLoop.makeCompletedFuture {
