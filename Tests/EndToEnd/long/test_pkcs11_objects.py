@@ -116,6 +116,15 @@ def test_a_new_label_and_id_reach_all_objects_and_rename_nothing(host, token, sa
         host.set(certificate, LABEL="Replaced")
 
 
+def test_a_renamed_certificate_leaves_the_label_of_its_key_to_that_of_a_successor(host):
+    """Java rolls an alias over in this way."""
+    (_, former), (_, successor) = host.generate(LABEL="site"), host.generate()
+    host.store(certificate_of(host, former), LABEL="site-old")
+    certificate = host.store(certificate_of(host, successor), LABEL="site")
+    assert host.find(CLASS=CKO.CERTIFICATE, LABEL="site") == [certificate]
+    assert host.private_key("site") == former
+
+
 def test_what_attributes_forbid_stays_forbidden_by_every_route(host):
     halves = {"EC_PARAMS": P256, "DESTROYABLE": False, "VERIFY": False}
     public, key = host.generate(CKM.EC_KEY_PAIR_GEN, halves, LABEL="Fixed", MODIFIABLE=False)

@@ -109,13 +109,14 @@ extension Token {
         return object
     }
 
-    /// Java and NSS find a key by the label of its certificate, so that must not be the label of another key either.
+    /// Java and NSS find a key by the label of its certificate, so no certificate takes the label by which they find
+    /// another key. Java renames only the certificate, which thereby leaves its key's label to a successor.
     /// Returns why the certificate cannot have the label, or nil.
     func conflict(ofCertificateLabel label: [UInt8], of pair: TokenPair, by deadline: NIODeadline) async throws
         -> String?
     {
         guard label != pair.label, label != pair.certificateLabel,
-            let other = try await catalog.pair(labelled: label, by: deadline)
+            let other = try await catalog.pair(labelled: label, by: deadline), other.certificateLabel == label
         else { return nil }
         return "the certificate of \(settings.keyName(pair.name)) cannot have the label of "
             + "\(settings.keyName(other.name)): choose another one"
