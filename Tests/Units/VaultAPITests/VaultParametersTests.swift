@@ -23,6 +23,14 @@ struct VaultParametersTests {
         #expect(try given.seconds("s") == 90)
     }
 
+    @Test func `an empty list is an empty map, and no other list is a map`() throws {
+        let given = try parameters(#"{"empty": [], "full": ["a"]}"#)
+        #expect(try given.object("empty")?.text("a") == nil)
+        #expect(try given.textMembers("empty")?.count == 0)
+        #expect(throws: VaultError.self) { try given.object("full") }
+        #expect(throws: VaultError.self) { try given.textMembers("full") }
+    }
+
     @Test func `base64 may have line breaks and may be empty`() throws {
         let given = try parameters(#"{"wrapped": "YW\nJj\n", "empty": "", "wrong": "Y!Jj"}"#)
         #expect(try given.bytes("wrapped") == Array("abc".utf8))

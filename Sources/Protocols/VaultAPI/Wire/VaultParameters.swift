@@ -128,6 +128,8 @@ package struct VaultParameters: Sendable {
     /// The fields of an object within this one.
     package func object(_ name: String) throws(VaultError) -> VaultParameters? {
         guard let value = json[name] else { return nil }
+        // PHP and Lua write an empty map as an empty list, and Vault accepts that.
+        if case .array(let items) = value, items.isEmpty { return VaultParameters(query: []) }
         return try VaultParameters(value, named: name)
     }
 
@@ -140,8 +142,7 @@ package struct VaultParameters: Sendable {
 
     /// The members of an object whose values are strings, in their order.
     package func textMembers(_ name: String) throws(VaultError) -> [(key: String, value: String)]? {
-        guard let value = json[name] else { return nil }
-        guard case .object(let members) = value else { throw Self.wrongType(name, "an object") }
+        guard case .object(let members) = try object(name)?.json else { return nil }
         return try members.map { member throws(VaultError) in
             guard let text = Self.text(of: member.value) else { throw Self.wrongType(name, "an object of strings") }
             return (member.key, text)
