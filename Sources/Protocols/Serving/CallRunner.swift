@@ -68,12 +68,12 @@ package final class CallRunner: Sendable {
     /// when the audit log has that.
     package func run<Reply: Sendable>(
         _ call: any IncomingCall, as operation: ServedOperation, limit: ConcurrencyLimit,
-        scheduling: @autoclosure () -> CallScheduling,
+        scheduling: @autoclosure () -> CallScheduling, trail: CallTrail = CallTrail(),
         body: @escaping @Sendable () async throws(KMSError) -> Reply,
         completion: @escaping @Sendable (Result<Reply, CallFailure>) -> Void
     ) {
         if let refusal = refusal(of: call, as: operation) { return completion(.failure(refusal)) }
-        let job = Job(call: call, operation: operation, limit: limit, body: body, completion: completion)
+        let job = Job(call: call, operation: operation, limit: limit, trail: trail, body: body, completion: completion)
         switch scheduling() {
         case .immediate(let executor): startNow(job, on: executor)
         case .fair(let tenant, let executor): startInTurn(job, of: tenant, staysInWindow: true, on: executor)
@@ -119,6 +119,7 @@ package final class CallRunner: Sendable {
         let call: any IncomingCall
         let operation: ServedOperation
         let limit: ConcurrencyLimit
+        let trail: CallTrail
         let body: @Sendable () async throws(KMSError) -> Reply
         let completion: @Sendable (Result<Reply, CallFailure>) -> Void
     }
@@ -163,7 +164,7 @@ package final class CallRunner: Sendable {
 
     private func outcome<Reply>(of job: Job<Reply>) async -> Result<Reply, KMSError> {
         let started = monotonicNow()
-        let trail = CallTrail()
+        let trail = job.trail
         var result = await trail.follow(job.body)
         if let error = result.failure, !trail.hasRecord(of: error) {
             let recorded: KMSError = await withCheckedContinuation { continuation in

@@ -10,10 +10,13 @@ import Transport
 
 extension FailoverClient {
     /// A client that shows an identity, and accepts nodes of the same trust domain, or those of the file `trust`.
+    ///
+    /// - Parameter warnsOfUnconfirmed: false for a command that starts nodes, and waits for their first quorum.
     static func connect(
         to endpoints: [ClientEndpoint], as identity: IdentityDirectory, preferredRegions: [String] = [],
         timeout: TimeAmount = .seconds(10), attemptTimeout: TimeAmount? = nil, asksOthers: Bool = true,
-        jurisdictions: [String] = [], trust: String? = nil, traceParent: TraceParent? = nil, balance: Balance = .first
+        jurisdictions: [String] = [], trust: String? = nil, traceParent: TraceParent? = nil, balance: Balance = .first,
+        warnsOfUnconfirmed: Bool = true
     ) async throws -> FailoverClient {
         guard identity.isComplete else {
             throw CommandFailure(
@@ -30,10 +33,19 @@ extension FailoverClient {
             configuration.jurisdictions = jurisdictions
             configuration.balance = balance
             configuration.traceParent = traceParent
+            if warnsOfUnconfirmed { configuration.onUnconfirmed = { Self.warn(of: $0) } }
             return try await FailoverClient(configuration, defaultTimeout: timeout)
         } catch let error as TransportError {
             throw CommandFailure(error.message)
         }
+    }
+
+    /// Once for a command or a request to the console, however many calls and pages it takes.
+    private static func warn(of mark: UnconfirmedMark) {
+        let replica = mark.placement.map { "placement \($0)" } ?? "the directory"
+        Invocation.notify(
+            "warning: the answer may be outdated: it comes from a node whose copy of \(replica) no quorum has "
+                + "confirmed recently; see `claviger doctor`", once: true)
     }
 
     /// Runs the body, and ends the connections whatever comes of it.

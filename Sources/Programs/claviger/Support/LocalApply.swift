@@ -22,7 +22,7 @@ struct LocalApply {
         if let former { try resume(former) } else { try daemon.start([], of: federation) }
         let client = try await FailoverClient.connect(
             to: federation.layout.endpoints(of: topology), as: federation.layout.identity(named: "admin"),
-            attemptTimeout: FederationChange.attemptTimeout)
+            attemptTimeout: FederationChange.attemptTimeout, warnsOfUnconfirmed: false)
         try await client.use { client in
             let change = try await plan(text, client)
             let limit = try consent.limit(for: change)

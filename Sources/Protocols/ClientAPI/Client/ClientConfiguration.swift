@@ -33,6 +33,8 @@ package struct ClientConfiguration: Sendable {
     /// Called on the client's loop whenever the calls about a placement move to a holder that is not the preferred one.
     /// Calls that are spread count only when they leave the holders over which they should be spread.
     package var onFailover: (@Sendable () -> Void)?
+    /// Called in the caller's task for each answer, good or bad, that a node gives from a replica beyond its staleness.
+    package var onUnconfirmed: (@Sendable (UnconfirmedMark) -> Void)?
 
     package init(endpoints: [ClientEndpoint], credentials: TLSCredentials, preferredRegions: [String] = []) {
         self.endpoints = endpoints

@@ -21,6 +21,7 @@ package final class FailoverClient: Sendable {
     private let suspension = Mutex<NIODeadline?>(nil)
     let statusRequest: Claviger_V1_NodeStatusRequest
     private let traceParent: TraceParent?
+    private let onUnconfirmed: (@Sendable (UnconfirmedMark) -> Void)?
     let writtenSecrets = WrittenTokens()
 
     /// Follows the calls that are made while it is set, of any client.
@@ -39,6 +40,7 @@ package final class FailoverClient: Sendable {
         balance = configuration.balance
         statusRequest = configuration.statusRequest
         traceParent = configuration.traceParent
+        onUnconfirmed = configuration.onUnconfirmed
         do {
             core = try await loop.submit {
                 let core = ClientCore(configuration: configuration, eventLoop: loop)
@@ -123,12 +125,26 @@ package final class FailoverClient: Sendable {
             deadline: .now() + (timeout ?? defaultTimeout), asksOnce: asksOnce, changesNothing: changesNothing,
             trace: Self.trace, traceParent: TraceParent.current ?? traceParent, extraTime: extraTime,
             extraReplyTime: extraReplyTime)
-        let reply = try await race(sent).get()
+        // A call that asks once wants to know what one node has, and not what the federation has.
+        let reply = try unmarked(await race(sent), telling: asksOnce ? nil : onUnconfirmed)
         guard let response = try? Response(serializedBytes: Array(reply.readableBytesView)) else {
             throw ClientError(.internalError, "the reply cannot be decoded")
         }
         if let notify = Self.onPartialList, (response as? any FilteredList)?.partial == true { notify() }
         return response
+    }
+
+    private func unmarked(
+        _ answer: Result<ByteBuffer, ClientError>, telling listener: (@Sendable (UnconfirmedMark) -> Void)?
+    ) throws(ClientError) -> ByteBuffer {
+        switch answer {
+        case .success(var reply):
+            if let mark = UnconfirmedMark(removingFrom: &reply) { listener?(mark) }
+            return reply
+        case .failure(let error):
+            if let mark = error.unconfirmed { listener?(mark) }
+            throw error
+        }
     }
 
     /// One call to the holders of a placement. Calls that change nothing may ask a second node.

@@ -44,6 +44,8 @@ public struct ClientError: Error, Sendable, CustomStringConvertible {
     public var endpoints: [String]
     /// The request that has to be approved before the call is repeated.
     package var approval: AwaitedApproval?
+    /// Set if the node has refused by a replica that may be outdated.
+    var unconfirmed: UnconfirmedMark?
     /// Why nodes that were tried could not be reached, if that is all that went wrong.
     package var failures: [ConnectionFailure] = []
     /// Why nodes that were tried could not be reached, whatever else went wrong.
@@ -88,6 +90,8 @@ package enum ErrorMetadata {
     package static let endpoints = "claviger-endpoints"
     /// The text of an `AwaitedApproval`.
     package static let approval = "claviger-approval"
+    /// The text of an `UnconfirmedMark`.
+    package static let unconfirmed = "claviger-unconfirmed"
     /// Milliseconds until a rate limit lets a call through again.
     package static let retryAfter = "claviger-retry-after-ms"
 }
@@ -99,6 +103,7 @@ extension ClientError {
         let code = status.metadata[ErrorMetadata.code].flatMap(Code.init(rawValue:)) ?? Self.code(for: status.code)
         self.init(code, status.message, reason: status.metadata[ErrorMetadata.reason], endpoints: endpoints)
         approval = status.metadata[ErrorMetadata.approval].flatMap(AwaitedApproval.init(trailer:))
+        unconfirmed = status.metadata[ErrorMetadata.unconfirmed].map(UnconfirmedMark.init(text:))
         if reason == nil { readReleasedMessage() }
     }
 

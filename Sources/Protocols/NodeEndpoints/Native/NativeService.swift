@@ -1,5 +1,7 @@
+import ClientAPI
 package import KeyModel
 package import NIOCore
+import ServiceCore
 package import Serving
 package import UnaryGRPC
 
@@ -43,15 +45,27 @@ package struct NativeService: UnaryService {
     package var methods: [String] { handler.methods }
 
     package func handle(_ call: UnaryCall) {
-        runner.run(call, as: operations[call.methodIndex], limit: limit, scheduling: handler.scheduling(of: call)) {
-            [handler] () throws(KMSError) in
+        let trail = CallTrail()
+        runner.run(
+            call, as: operations[call.methodIndex], limit: limit, scheduling: handler.scheduling(of: call), trail: trail
+        ) { [handler] () throws(KMSError) in
             try call.requireMethodOpenToCaller()
             return try await handler.answer(call)
         } completion: { result in
+            let mark = trail.unconfirmed.map { UnconfirmedMark($0) }
             switch result {
-            case .success(let reply): call.respond(reply)
-            case .failure(let failure): call.fail(failure.grpcStatus)
+            case .success(let reply): call.respond(mark?.added(to: reply) ?? reply)
+            case .failure(let failure): call.fail(mark?.added(to: failure.grpcStatus) ?? failure.grpcStatus)
             }
+        }
+    }
+}
+
+extension UnconfirmedMark {
+    fileprivate init(_ replica: CallTrail.Replica) {
+        switch replica {
+        case .placement(let name): self.init(placement: name.rawValue)
+        case .directory: self.init(placement: nil)
         }
     }
 }

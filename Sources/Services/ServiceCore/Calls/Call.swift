@@ -23,6 +23,8 @@ package struct Call: Sendable {
     var recordState = RecordState.unwritten
     /// Nil until the call has entered a placement, and in calls about the federation.
     var placement: PlacementRuntime?
+    /// Whether the directory takes the place of the placement.
+    var hasEnteredDirectory = false
     /// Set where the caller has named the key by another name than its own.
     private(set) var resolvedName: ResolvedName?
 

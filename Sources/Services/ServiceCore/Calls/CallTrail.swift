@@ -6,7 +6,14 @@ import Synchronization
 package final class CallTrail: Sendable {
     private static let storage = TaskLocal<CallTrail?>(wrappedValue: nil)
 
-    private let state = Mutex<(context: RequestContext?, recorded: Set<KMSError.Code>)>((nil, []))
+    /// The replica from which a call is answered.
+    package enum Replica: Sendable {
+        case placement(PlacementName)
+        case directory
+    }
+
+    private let state = Mutex<(context: RequestContext?, recorded: Set<KMSError.Code>, unconfirmed: Replica?)>(
+        (nil, [], nil))
 
     package init() {}
 
@@ -15,6 +22,9 @@ package final class CallTrail: Sendable {
 
     /// The caller, once the protocol has said who that is.
     package var context: RequestContext? { state.withLock { $0.context } }
+
+    /// The replica that the call has read although it is beyond its staleness, if any.
+    package var unconfirmed: Replica? { state.withLock { $0.unconfirmed } }
 
     /// Runs a call with this as the current trail.
     package func follow<Value: Sendable>(_ call: () async throws(KMSError) -> Value) async -> Result<Value, KMSError> {
@@ -34,6 +44,8 @@ package final class CallTrail: Sendable {
     package func hasRecord(of error: KMSError) -> Bool {
         error.code == .auditUnavailable || state.withLock { $0.recorded.contains(error.code) }
     }
+
+    func noteUnconfirmed(_ replica: Replica) { state.withLock { $0.unconfirmed = replica } }
 
     func noteRecord(of error: KMSError) { state.withLock { _ = $0.recorded.insert(error.code) } }
 }

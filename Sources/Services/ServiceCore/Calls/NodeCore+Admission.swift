@@ -68,6 +68,7 @@ extension NodeCore {
     /// Admits a call that is about the federation. The directory takes the place of the placement.
     package func admitToFederation(call: inout Call) async throws(KMSError) {
         try await waitForToken(of: call.context)
+        call.hasEnteredDirectory = true
         try authorizeInFederation(call: &call)
     }
 

@@ -26,6 +26,8 @@ package enum Consistency: Sendable {
 extension NodeCore {
     /// The longest wait for a quorum that a call can do without.
     private static let optionalQuorumTimeout = Duration.seconds(1)
+    /// The directory has no `maxStaleness`, so the default of placements holds for it.
+    private static let directoryStaleness = Duration.seconds(60)
 
     func catchUp(
         with runtime: PlacementRuntime, for subject: CallSubject, reading consistency: Consistency, call: inout Call
@@ -139,6 +141,22 @@ extension NodeCore {
     /// The part of `requireFresh` that holds for answers without plaintext.
     package func requireWithinMaximumStaleness(_ runtime: PlacementRuntime, now: UInt64) throws(KMSError) {
         _ = try age(of: runtime, within: runtime.view.placement?.placement.maxStaleness ?? 0, now: now)
+    }
+
+    /// The replica that has answered the call although it is beyond its staleness. Operators read a lone survivor in a
+    /// disaster, so many reads answer then, and their callers have to be told.
+    func unconfirmedReplica(of call: Call) -> CallTrail.Replica? {
+        guard !call.isRecordInLog else { return nil }
+        guard let runtime = call.placement else {
+            guard call.hasEnteredDirectory else { return nil }
+            let isConfirmed = cluster.freshness(of: GroupID.directory).map { $0 <= Self.directoryStaleness }
+            return isConfirmed == true ? nil : .directory
+        }
+        guard let age = runtime.age(now: call.context.receivedAt) else { return .placement(runtime.name) }
+        // No `maxStaleness` is below five seconds, so a usual call takes no lock to read the rule.
+        let milliseconds = Int64(age / 1_000_000)
+        guard milliseconds > 5_000 else { return nil }
+        return milliseconds > runtime.view.placement?.placement.maxStaleness ?? 0 ? .placement(runtime.name) : nil
     }
 
     private func age(of runtime: PlacementRuntime, within milliseconds: Int64, now: UInt64) throws(KMSError) -> UInt64 {

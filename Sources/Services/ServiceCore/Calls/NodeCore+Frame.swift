@@ -84,6 +84,7 @@ extension NodeCore {
             CallTrail.current?.noteRecord(of: error)
             failures.report(error, during: call.record.action, in: call.context)
         }
+        if let replica = unconfirmedReplica(of: call) { CallTrail.current?.noteUnconfirmed(replica) }
         if call.context.isDryRun {
             call.record.markAsDryRun()
             call.record.bytesOut = 0
