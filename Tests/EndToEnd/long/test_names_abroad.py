@@ -74,6 +74,13 @@ def test_no_way_that_nodes_control_takes_a_name_abroad(site):
         site.claviger("backup create eu --to vault/backups --shares vault/shares")
         return files_with_canary(site.folder / "vault") == []
 
+    def ask_under_wildcards():
+        patterns = [principal("*", "*"), "spiffe://claviger.local/*"]
+        rule = {"id": "a", "effect": "allow", "principals": patterns, "actions": ["use"], "keys": {"tenant": "shared"}}
+        (site.folder / "wild.yaml").write_text(json.dumps({"statements": [rule]}))
+        site.claviger("policy put us wild wild.yaml")
+        return run(f"kubernetes list {person}", f"approval list us {person}")[-1] == 1
+
     def refuse_handshake():
         site.claviger("ca revoke --cert person/cert.pem")
         log = site.federation.directory / "nodes" / OUTSIDER / "log"
@@ -104,6 +111,7 @@ def test_no_way_that_nodes_control_takes_a_name_abroad(site):
             )[-1]
             == 1
         ),
+        "such commands at a placement whose rules have a wildcard for the tenant": ask_under_wildcards,
         "an operator's search for the name": lambda: (
             run(
                 f"audit search us --principal {USER} {site.outside}",

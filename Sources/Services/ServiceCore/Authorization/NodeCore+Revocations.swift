@@ -28,11 +28,13 @@ extension NodeCore {
         guard call.record.tenant.isEmpty, call.record.keyID.isEmpty, context.authentication.placement == nil,
             context.foreignCaller == nil, view.revocation(of: context.principal) == nil
         else { return false }
-        let tenant = PrincipalPattern.tenant(in: context.principal).flatMap { try? TenantName($0) }
-        if let tenant, view.tenant(tenant) != nil { return false }
+        let name = PrincipalPattern.tenant(in: context.principal)
+        if let tenant = name.flatMap({ try? TenantName($0) }), view.tenant(tenant) != nil { return false }
+        // A wildcard in the tenant's place names nobody, so the placement does not have the name yet.
         return !view.policies.policies.lazy.flatMap(\.statements).contains { statement in
-            let patterns = statement.principals.filter { $0.matches(context.principal) }
-            return patterns.contains { statement.effect == .allow || PrincipalPattern.namesTenant($0.text) }
+            statement.principals.contains {
+                $0.matches(context.principal) && PrincipalPattern.tenant(in: $0.text) == name
+            }
         }
     }
 }
