@@ -59,7 +59,8 @@ def pages(kms, operation, member, **parameters):
 def test_keys_ciphertexts_and_descriptions_are_those_of_the_command_line(site, scope, kms):
     site.claviger(f"key create {scope}/orders a=1 b=2")
     site.claviger(f"key set-description {scope}/orders Orders")
-    site.claviger(f"key change-tags {scope}/orders c=3 --remove a")
+    assert "still has the tag 'a'" in site.claviger(f"key change-tags {scope}/orders --remove a=1").stderr
+    assert "warning" not in site.claviger(f"key change-tags {scope}/orders c=3 --remove a").stderr
     arn = site.json(f"key show {scope}/orders")["arn"]
     assert kms.describe_key(KeyId=arn)["KeyMetadata"]["Description"] == "Orders"
     assert [tag["TagKey"] for tag in kms.list_resource_tags(KeyId=arn)["Tags"]] == ["b", "c"]

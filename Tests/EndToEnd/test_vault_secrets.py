@@ -233,6 +233,26 @@ def test_the_command_line_puts_gets_and_rolls_back(vault):
     assert site.json(f"secret history {name}")["metadata"] == {"tier": "2"}
 
 
+def test_the_command_line_says_which_settings_are_in_force_and_takes_no_option_for_a_field(vault):
+    site, mount = vault.site, f"{vault.scope}/team/kv"
+    name = f"{mount}/shop/db"
+    vault.post("sys/mounts/team/kv", {"type": "kv-v2"}).ok()
+    site.claviger(f"secret put {name} keep=1")
+    assert site.claviger(f"secret history {name}").stderr == ""
+    assert "FIELD stays" in site.claviger(f"secret put {name} --patch --remove keep=1").stderr
+
+    pasted = site.claviger(f"secret put {name} a=1 \N{EM DASH}cas=0", check=False)
+    assert pasted.code == 2 and "write '--cas'" in pasted.stderr
+    assert site.json(f"secret get {name}")["value"] == {"keep": "1"}
+
+    site.claviger(f"secret configure {mount} --mount --max-versions 2 --cas-required true")
+    wait_for(
+        "the note names the defaults",
+        lambda: "in force: max versions 2, cas required yes" in site.claviger(f"secret history {name}").stderr,
+    )
+    assert site.json(f"secret history {name}")["settings"]["casRequired"] is False
+
+
 def test_the_command_line_refuses_mistakes_without_quoting_a_value(vault):
     site = vault.site
     name = f"{vault.scope}/secret/a"

@@ -3,6 +3,8 @@ package import ArgumentParser
 /// The words of a command line, and the mistakes in them that the parser lets pass.
 package struct TypedArguments {
     private static let helpWords = ["-h", "-help", "--help", "--help-hidden"]
+    /// What editors and web pages make of one or two dashes: U+2010 to U+2015, and the minus sign.
+    private static let longDashes = "\u{2010}\u{2011}\u{2012}\u{2013}\u{2014}\u{2015}\u{2212}"
 
     private let words: [String]
 
@@ -15,6 +17,7 @@ package struct TypedArguments {
     /// The command that the words ask for. It throws wrong usage where the parser would answer a wrong command line
     /// with its help or the program's version, and with success: a script would take a failed `verify` for done.
     package func command(of root: any ParsableCommand.Type) throws -> any ParsableCommand {
+        try refuseLongDashes(below: root)
         let parsed: any ParsableCommand
         do {
             parsed = try parse(root)
@@ -103,6 +106,24 @@ package struct TypedArguments {
             command: command,
             message: "'\(unknown)' is not an option of this command. Options have two dashes, and a value that begins "
                 + "with a dash is written --option=value")
+    }
+
+    /// The parser takes a pasted option for an argument, so `secret put` would store its condition as a field. A word
+    /// stays a value if it follows an option that takes one, or if it has not the name of an option.
+    private func refuseLongDashes(below root: any ParsableCommand.Type) throws(MisspelledOption) {
+        let suspects = options.indices.filter { place in
+            words[place].first.map { Self.longDashes.contains($0) } ?? false
+        }
+        guard !suspects.isEmpty, !options.contains(where: Self.helpWords.contains) else { return }
+        let command = namedCommand(below: root)
+        let declared = DeclaredOption.all(of: command)
+        for place in suspects {
+            let isValue = place > 0 && declared.contains { $0.valueName != nil && "--\($0.name)" == words[place - 1] }
+            let name = String(words[place].drop { $0 == "-" || Self.longDashes.contains($0) }.prefix { $0 != "=" })
+            guard !isValue, declared.contains(where: { $0.name == name }) else { continue }
+            throw MisspelledOption(
+                command: command, message: "the option '\(name)' begins with a typographic dash: write '--\(name)'")
+        }
     }
 
     /// The deepest command whose name is among the words, each behind that of its group.

@@ -82,6 +82,18 @@ struct TypedArgumentsTests {
         #expect(check.follow && check.lines == 5)
     }
 
+    @Test(arguments: ["\u{2014}hash=x", "\u{2013}hash x", "\u{2013}\u{2013}hash=x", "\u{2014}-hash=x", "\u{2212}hash"])
+    func `an option with a pasted dash is refused with its spelling`(words: String) {
+        let message = "the option 'hash' begins with a typographic dash: write '--hash'"
+
+        #expect(misspelling(in: "check --signature s a \(words)") == message)
+    }
+
+    @Test(arguments: ["--tag \u{2014}hash", "-- \u{2014}hash=x", "\u{2014}other=x", "a=\u{2014}hash", "\u{2014}"])
+    func `a value keeps its pasted dash`(words: String) throws {
+        #expect(try typed("check --signature s \(words)").command(of: Tool.self) is Check)
+    }
+
     @Test func `a value with a dash is not blamed for another mistake`() {
         #expect(throws: (any Error).self) { try typed("check --without -abc").command(of: Tool.self) }
         #expect(misspelling(in: "check --without -abc") == nil)

@@ -1,6 +1,7 @@
 import Administration
 import ArgumentParser
 import ClientAPI
+import ProgramSupport
 
 extension KeyCommand {
     /// `claviger key change-tags`
@@ -26,12 +27,22 @@ extension KeyCommand {
 
         func run() async throws {
             do {
-                try await key.withdraw(.keyRights) {
-                    try await $0.changeKeyTags(key.name, setting: tags.dictionary(), removing: remove)
+                let set = try tags.dictionary()
+                let answer = try await key.withdraw(.keyRights) {
+                    try await $0.changeKeyTags(key.name, setting: set, removing: remove)
+                }
+                for tag in answer.key.tags.keys.sorted() where set[tag] == nil && mayMean(tag) {
+                    Console.complain(
+                        "warning: the key still has the tag '\(tag)': --remove takes the exact name, without a value")
                 }
             } catch let error as ClientError {
                 throw error.explainingAbsence(of: "changes of single tags")
             }
+        }
+
+        /// A name can have capitals and an equals sign, so such a mistake shows only in the tags that remain.
+        private func mayMean(_ tag: String) -> Bool {
+            remove.contains { "\($0.lowercased())=".hasPrefix("\(tag.lowercased())=") }
         }
     }
 

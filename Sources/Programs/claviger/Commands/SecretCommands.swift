@@ -75,6 +75,9 @@ struct SecretsCommand: ParsableCommand {
 
         func run() async throws {
             let value = try input.value(removing: remove)
+            if remove.contains(where: { $0.contains("=") }) {
+                Console.complain("warning: --remove takes only a name, so with FIELD=VALUE the field FIELD stays")
+            }
             let version = try await secret.use {
                 try await $0.putSecret(secret.name, value: value, cas: cas, isPatch: patch)
             }

@@ -11,7 +11,11 @@ extension SecretsCommand {
         @OptionGroup var secret: Subject
 
         func run() async throws {
-            let found = try await secret.use { try await $0.describeSecret(secret.name) }
+            let (found, note) = try await secret.use { client in
+                let found = try await client.describeSecret(secret.name)
+                let note = await client.noteOnSettingsInForce(for: found)
+                return (found, note)
+            }
             let entries = found.customMetadata.entries
             let row = SecretHistoryRow(found)
             var parts = ["secret                \(row.name)\n\(row.settings.text)"]
@@ -22,6 +26,7 @@ extension SecretsCommand {
             let cells = row.versions.map { ["\($0.version)", $0.state, $0.created ?? "-", $0.deletion ?? "-"] }
             parts.append(Output.table(["version", "state", "created", "deletion"], cells))
             try secret.federation.output.item(row, text: parts.joined(separator: "\n\n"))
+            if let note { Console.complain("note: \(note)") }
         }
     }
 
