@@ -46,15 +46,25 @@ package struct Migration: Sendable {
     package func run(progress: Progress) async throws -> MigrationReport {
         var report = MigrationReport(source: source.address.description, tenant: tenant, dryRun: options.isDryRun)
         var present = try await presentMounts()
-        let selected = try await selectedMounts(reporting: &report)
+        let earlier = present
+        let listing = try await sourceMounts()
+        let selected = try selectedMounts(of: listing, reporting: &report)
+        var compared: [String: Set<String>] = [:]
         try await checkEncryptingKeys(among: selected.map(\.mount))
         for (mount, target) in selected {
             do {
                 let plan = try MountPlan(mount, to: target, among: present)
                 if plan.isNew { present.append(try await add(plan)) }
-                try await move(plan, reporting: &report, progress: progress)
+                compared[target] = Set(try await move(plan, reporting: &report, progress: progress))
             } catch {
                 report.add(try Problem(from: error), at: "\(mount.path)/")
+            }
+        }
+        if options.mounts.isEmpty, listing.isWhole {
+            let strays = try StrayItems(of: self, beside: listing.mounts)
+            for mount in earlier {
+                let problem = try await strays.problem(in: mount, except: compared[mount.path] ?? [])
+                if let problem { report.add(problem, at: "\(mount.path)/") }
             }
         }
         for (path, problem) in try await AccessInventory(of: source).findings { report.add(problem, at: path) }
@@ -77,15 +87,17 @@ package struct Migration: Sendable {
         }
     }
 
-    private func selectedMounts(reporting report: inout MigrationReport) async throws -> [(
-        mount: SourceMount, target: String
-    )] {
-        let listing: (mounts: [SourceMount], isWhole: Bool)
+    private func sourceMounts() async throws -> (mounts: [SourceMount], isWhole: Bool) {
         do {
-            listing = try await source.mounts()
+            return try await source.mounts()
         } catch let error as SourceError {
             throw MigrationFailure("the mounts of \(source.address) cannot be read: \(try Problem(from: error).detail)")
         }
+    }
+
+    private func selectedMounts(
+        of listing: (mounts: [SourceMount], isWhole: Bool), reporting report: inout MigrationReport
+    ) throws -> [(mount: SourceMount, target: String)] {
         guard options.mounts.isEmpty else {
             return try options.mounts.map { selection in
                 guard let mount = listing.mounts.first(where: { $0.path == selection.source }) else {
@@ -142,7 +154,10 @@ package struct Migration: Sendable {
 
     // MARK: - Items
 
-    private func move(_ mount: MountPlan, reporting report: inout MigrationReport, progress: Progress) async throws {
+    /// Returns the names of the items that the source lists.
+    private func move(
+        _ mount: MountPlan, reporting report: inout MigrationReport, progress: Progress
+    ) async throws -> [String] {
         let id = try Digest(of: Array(mount.source.uuid.utf8))
         var mover: any ItemMover =
             if mount.source.engine == .transit {
@@ -167,6 +182,7 @@ package struct Migration: Sendable {
         }
         for problem in shared { report.add(problem, at: "\(mount.source.path)/") }
         report.mounts.append(counts)
+        return names
     }
 
     /// In the order of the names. `progress` gets the number of those that are done.

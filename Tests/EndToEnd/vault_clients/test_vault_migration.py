@@ -187,6 +187,7 @@ def test_the_steps_of_the_guide_only_read_at_the_source_and_need_no_further_righ
         site.shell(step("1. Create a token at the source") + rights + step("3. Make the keys exportable"), variables)
         tried = site.shell(substituted(step("4. Try the move"), {"eu/acme": "bank/acme"}), variables).text
         assert "The move would be complete." in tried and "not listed" not in tried
+        assert "disabledUpsert" not in tried and "mountNotAtSource" not in tried
         assert "sys/policies/acl: migration" in tried and "auth/approle/role: shop" in tried
 
         move = substituted(step("5. Move"), {"eu/acme": "bank/acme"})
@@ -326,6 +327,7 @@ def test_every_run_names_the_features_that_stay_behind(vault):
         source = Source(server)
         source.post("sys/mounts/transit", {"type": "transit"})
         source.key("orders", versions=2, allow_plaintext_backup=True)
+        source.post("transit/config/keys", {"disable_upsert": True})
         source.key("invoices")
         source.key("cards", type="rsa-2048")
         source.key("signer", type="ecdsa-p256")
@@ -354,6 +356,7 @@ def test_every_run_names_the_features_that_stay_behind(vault):
         ]
     assert {("transit/keys/orders", "plaintextBackup"), ("transit/keys/webhooks", "macKeySize")} <= reasons(notes)
     assert [note for note in notes if note["path"] == "transit/keys/invoices"] == []
+    assert ("transit/", "disabledUpsert") in reasons(notes)
     assert first.code == 0 and "PKCS #1 v1.5" in first.text and "Some features of its keys stay behind" in first.text
     assert max(growth) == 112 and first.text.count("112 characters longer") == 1
 
@@ -425,6 +428,26 @@ def test_differences_between_secrets_are_reported_and_left_alone(source, vault, 
     vault.delete("secret/metadata/anew").ok()
     assert total(migration.report("--reimport-removed"), "moved") == 2
     assert (value(vault, "anew"), value(vault, "removed")) == ("three", "second")
+
+
+def test_the_items_of_a_mount_that_the_source_has_removed_are_named(source, vault, migration):
+    def strays(*options):
+        return {path for path, reason in reasons(migration.report(*options)["notes"]) if reason == "mountNotAtSource"}
+
+    source.mount_secrets("old")
+    source.secret("db", "first", mount="old")
+    source.secret("db", "first")
+    source.key("orders")
+    vault.post("secret/data/own", {"data": {"value": "made here"}}).ok()
+    assert strays() == strays() == set()
+
+    for mount in ("old", "transit", "secret"):
+        source.delete(f"sys/mounts/{mount}")
+    source.mount_secrets("secret")
+    assert strays() == {"old/", "transit/", "secret/"}
+    assert "may have items that the source has removed" in migration.run().text
+    assert strays("--mount", "secret") == set()
+    assert value(vault, "db", mount="old") == "first"
 
 
 def test_differences_between_keys_are_reported_and_left_alone(source, vault, migration):
@@ -740,6 +763,7 @@ def test_names_from_the_source_reach_no_other_path_and_do_not_act_on_the_termina
         "secret/metadata/?list=true",
         "secret/metadata/x%3Flist%3Dtrue",
         "secret/metadata/%E2%80%AE",
+        "transit/config/keys",
         "transit/keys/?list=true",
         "transit/keys/x%3Flist%3Dtrue",
     }

@@ -31,8 +31,11 @@ extension MigrationReport {
 
     private var verdict: String {
         let state = complete ? "complete" : "incomplete: \(problems.count.counted("problem"))"
-        let sentence =
+        var sentence =
             dryRun ? "Nothing was changed. The move would be \(state)." : "The move into \(tenant) is \(state)."
+        if notes.contains(where: { $0.reason == .mountNotAtSource }) {
+            sentence += " Claviger may have items that the source has removed: check the notes."
+        }
         guard complete, notes.contains(where: \.reason.isLostFeature) else { return sentence }
         return "\(sentence) Some features of its keys stay behind: check the notes before applications switch."
     }

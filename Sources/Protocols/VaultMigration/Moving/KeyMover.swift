@@ -27,7 +27,23 @@ struct KeyMover: ItemMover {
             guard Origin(Array(here.key.origin))?.source == source else { continue }
             report.add(Problem(.goneAtSource, "the source no longer has this key"), at: path(of: name))
         }
+        if let problem = try await upsertProblem() { report.add(problem, at: "\(mount.source.path)/") }
         return names
+    }
+
+    /// Claviger has no such setting for a mount, because rights alone decide whether an encryption creates a key.
+    private func upsertProblem() async throws -> Problem? {
+        do {
+            let settings = try await migration.source.read("\(mount.source.path)/config/keys")
+            guard try settings?.flag("disable_upsert") == true else { return nil }
+            return Problem(.disabledUpsert, "disable_upsert does not move, so encrypt can create a missing key")
+        } catch SourceError.unsupportedPath {
+            // Older versions of Vault lack the setting.
+            return nil
+        } catch let error as SourceError {
+            let cause = try Problem(from: error).detail
+            return Problem(.disabledUpsert, "disable_upsert does not move, and was not read: \(cause)")
+        }
     }
 
     func move(_ name: String, outcome: inout ItemOutcome) async throws {

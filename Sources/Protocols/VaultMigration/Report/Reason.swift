@@ -12,16 +12,17 @@ package enum Reason: String, CaseIterable, Encodable, Sendable {
     // What the source can do with a key that has moved, and Claviger cannot.
     case rsaForSigning, rsaForEncrypting, rsaPadding, signatureOptions, olderVersions, longerCiphertexts, requestLimits
     case certificates, keyAgreement, macKeySize, importedVersions, plaintextExport, plaintextBackup, automaticRotation
+    case disabledUpsert
 
     // What no migration can move, or what only needs to be known.
-    case belowFloor, deletedVersions, changedHere, plainSecrets
+    case belowFloor, deletedVersions, changedHere, plainSecrets, mountNotAtSource
     case policies, logins, tokens, leases, identities, namespaces
 
     /// Whether a move with such a finding is complete nevertheless.
     package var isNote: Bool {
         switch self {
         case .belowFloor, .deletedVersions, .changedHere, .plainSecrets, .policies, .logins, .tokens, .leases,
-            .identities, .namespaces:
+            .identities, .namespaces, .mountNotAtSource:
             true
         default: isLostFeature
         }
@@ -31,7 +32,7 @@ package enum Reason: String, CaseIterable, Encodable, Sendable {
     package var isLostFeature: Bool {
         switch self {
         case .rsaForSigning, .rsaForEncrypting, .rsaPadding, .signatureOptions, .olderVersions, .certificates,
-            .keyAgreement, .macKeySize, .importedVersions, .plaintextBackup, .automaticRotation:
+            .keyAgreement, .macKeySize, .importedVersions, .plaintextBackup, .automaticRotation, .disabledUpsert:
             true
         default: isAlikeForAllKeys
         }
@@ -123,6 +124,11 @@ package enum Reason: String, CaseIterable, Encodable, Sendable {
             "Change clients that fetch keys, and protect the keys with `claviger backup create`."
         case .automaticRotation:
             "Set auto_rotate_period in Claviger after the switch. Before, each side would add versions of its own."
+        case .disabledUpsert:
+            "Do not allow createKey to clients that only encrypt. With it, a mistyped name creates a key."
+        case .mountNotAtSource:
+            "If the source has removed that mount, delete or destroy these items in Claviger too. A migration never "
+                + "does that. If they came from another Vault or namespace, nothing needs to change."
         case .plainSecrets: "Change the readers' paths from MOUNT/PATH to MOUNT/data/PATH, as KV version 2 has them."
         case .policies: "Write their rules as Claviger's policies, and store them with `claviger policy put`."
         case .logins: "Store the methods and their roles with `claviger login put`."
