@@ -1,5 +1,6 @@
 import AccessOperations
 import ClientAPI
+import ComplianceOperations
 import EpochOperations
 import FederationOperations
 import KeyOperations
@@ -58,9 +59,7 @@ extension Node {
     }
 
     /// The handlers of the ways in which callers of other protocols and other trust domains prove who they are.
-    static func callerHandlers(
-        _ settings: NodeSettings, _ keys: KeyServices, core: NodeCore, admission: CertificateAdmission
-    )
+    static func callerHandlers(_ settings: NodeSettings, core: NodeCore, admission: CertificateAdmission)
         -> [any NativeHandler]
     {
         let trustDomain = settings.topology.trustDomain
@@ -71,7 +70,9 @@ extension Node {
                 service: CredentialService(core: core, trustDomain: trustDomain), core: core, httpEndpoints: endpoints),
             LoginHandler(service: LoginService(core: core, trustDomain: trustDomain)),
             BindingHandler(service: BindingService(core: core, trustDomain: trustDomain)),
-            WithdrawalHandler(revocations: RevocationService(core: core, trustDomain: trustDomain), reach: keys.reach),
+            WithdrawalHandler(
+                revocations: RevocationService(core: core, trustDomain: trustDomain),
+                reach: ReachService(core: core, trustDomain: trustDomain)),
             PartnerHandler(service: PartnerService(core: core, trustDomain: trustDomain) { admission.inForce.bundle }),
         ]
     }

@@ -100,7 +100,7 @@ final class Node: Sendable {
         var handlers = Self.keyHandlers(keys, core: core, remnants: controllers.remnants) + backups.handlers
         handlers += auditing.handlers + compliance.handlers + Self.leaseHandlers(settings, core: core)
         handlers += [drills.handler, CertificateHandler(federation: federation, admission: admission)]
-        handlers += Self.callerHandlers(settings, keys, core: core, admission: admission)
+        handlers += Self.callerHandlers(settings, core: core, admission: admission)
         handlers += Self.federationHandlers(
             settings, federation: federation, runner: runner, certificateEnd: certificateEnd, reporter: reporter,
             remnants: controllers.remnants, directoryRemnants: controllers.directoryRemnants)

@@ -16,7 +16,6 @@ package struct KeyServices: Sendable {
     package let publications: PublicationService
     package let subscriptions: SubscriptionService
     package let pulls: PullService
-    package let reach: ReachService
     /// For services that use keys in ways of their own.
     package let uses: KeyUses
 
@@ -36,6 +35,5 @@ package struct KeyServices: Sendable {
         publications = PublicationService(rotations: rotations)
         subscriptions = SubscriptionService(core: core)
         pulls = PullService(core: core)
-        reach = ReachService(core: core)
     }
 }

@@ -150,6 +150,48 @@ struct ReachTests {
         #expect(outline(reach.remainders(after: .policy)) == ["cluster never"])
     }
 
+    @Test func `every kind of resource has an answer to what it outlasts`() {
+        let missing = ResourceKind.shipped.map(\.name).filter { StoredKind(rawValue: $0) == nil }
+        #expect(missing == [])
+    }
+
+    @Test func `a wrapped answer counts only for the secret or the key of its request`() throws {
+        func answer(_ path: String) -> WrappedAnswer { WrappedAnswer(path: path, createdAt: 1, expiresAt: 2) }
+        let reads = ["kv/a/data/db", "eu/acme/kv/a/data/db", "kv/a/db", "sys/wrapping/unwrap"]
+        let others = ["kv/a/data/db2", "kv/a/metadata/db", "kv/b/data/db", "sys/wrapping/wrap"]
+        let ofSecret = (reads + others).filter { answer($0).mayHaveValue(ofSecret: "kv/a/db") }
+        #expect(ofSecret == reads)
+
+        let (own, mounted) = (try KeyName(parsing: "eu/acme/k"), try KeyName(parsing: "eu/acme/sops-k-0123456789ab"))
+        let opens = ["transit/decrypt/k", "eu/acme/transit/datakey/plaintext/k", "transit/decrypt/now"]
+        let paths = opens + ["transit/encrypt/k", "transit/datakey/wrapped/k", "transit/decrypt/j", "sops/decrypt/K"]
+        let found = [own, mounted].map { key in
+            paths.filter { answer($0).mayHavePlaintext(of: key, aliases: key == own ? ["now"] : []) }
+        }
+        #expect(found == [opens, ["sops/decrypt/K"]])
+    }
+
+    @Test func `an answer that was wrapped after a version had stopped has nothing of it`() throws {
+        var key = try Sample.key("acme/orders", 1)
+        schedule(&key, minutesAgo: 4)
+        var reach = try reach()
+        reach.wrappedAnswers = [(5, 10), (3, 20)].map { (age: Int64, left: Int64) in
+            WrappedAnswer(path: "", createdAt: Self.now - age * Self.minute, expiresAt: Self.now + left * Self.minute)
+        }
+        #expect(outline(reach.remainders(after: .keyState(key, only: nil))) == ["wrapped 10"])
+        #expect(outline(reach.remainders(after: .policy)) == ["wrapped 20"])
+    }
+
+    @Test func `what callers have handed on is named for each of them, with its last end`() throws {
+        var reach = try reach()
+        reach.secretIDEnds = [Self.now + Self.minute, nil]
+        reach.legacies = [
+            Legacy(.credential, of: "ann", until: Self.now + Self.minute), Legacy(.credential, of: "bob"),
+        ]
+        let expected = ["secretIDs never", "credentials never", "credentials ann 1", "credentials bob never"]
+        #expect(outline(reach.remainders(after: .caller)) == expected)
+    }
+
     @Test func `former custodians who could not be listed are still named`() throws {
         #expect(try outline(reach().remainders(after: .custodians(nil))) == ["custodian never"])
         #expect(try reach().remainders(after: .custodians([])) == [])

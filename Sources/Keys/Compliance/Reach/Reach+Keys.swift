@@ -17,7 +17,7 @@ extension Reach {
         }
         // A deactivated version still opens, so API servers and other copies do nothing that it forbids.
         let closed = versions.filter { key.obstacle(to: .process, version: $0.number, at: now) != nil }
-        let cached = caches(until: cacheEnd) + clusterCaches(for: closed)
+        let cached = caches(until: cacheEnd) + wrapped(madeBy: lastStop) + clusterCaches(for: closed)
         return behind + partners + cached + outsideCopies(of: versions, in: key)
     }
 

@@ -30,6 +30,8 @@ package enum Withdrawal: Sendable {
     case authority
     /// These custodians have lost their role, or have another key. Nil if the former ones are not known.
     case custodians([String]?)
+    /// The topology no longer names these operators.
+    case operators([String])
     /// A node has a new root key, which its former seals do not open.
     case seals
 }
@@ -56,6 +58,16 @@ package struct Reach: Sendable {
     package var leases: [AccountLease] = []
     package var hasSecrets = false
     package var hasReleasableKeys = false
+    package var policies: [Policy] = []
+    /// Those that may have something of the key or the secret, or else all.
+    package var wrappedAnswers: [WrappedAnswer] = []
+    /// In these three, nil stands for no end.
+    package var secretIDEnds: [Int64?] = []
+    package var appRoleTokenEnds: [Int64?] = []
+    package var tokenEndsByMethod: [String: Int64?] = [:]
+    package var legacies: [Legacy] = []
+    /// The rights without which some kinds of legacies were left out.
+    package var missingRights: [Action] = []
 
     let lifecycle: LifecycleRecord
     /// A holder that is cut off goes by the `maxStaleness` that it knows, which may be a former one.
@@ -73,21 +85,25 @@ package struct Reach: Sendable {
         switch withdrawal {
         case .keyState(let key, let number):
             remainders(ofStateOf: key, only: number) + (number == nil ? endedPublications(of: key) : [])
-        case .keyRights(let key): holders + cachesFromNow + clusterCaches(for: key.versions) + releases(of: key)
+        case .keyRights(let key):
+            holders + cachesFromNow + wrapped() + clusterCaches(for: key.versions) + releases(of: key)
         case .publication(let key, let partner): holders + remainders(ofPublicationOf: key, to: partner)
         case .partner(let partner):
             holders + cachesFromNow + copies(at: partner, of: publishedKeys) + keptMaterial(partner, publishedKeys)
                 + ownCopies(from: partner)
-        case .caller: holders + keptByCallers + accounts(endWithCaller: true)
-        case .policy: holders + keptByCallers + accounts(endWithCaller: false) + liveGrants + publications
-        case .secret: holders + [Self.knownValues(of: "the secret")]
+        case .caller: holders + keptByCallers + accounts(endWithCaller: true) + legaciesOfCallers
+        case .policy:
+            [holders, keptByCallers, wrapped(), accounts(endWithCaller: false), liveGrants, publications].flatMap(
+                \.self)
+        case .secret: holders + wrapped() + [Self.knownValues(of: "the secret")]
         case .caching: holders + cachesFromNow + publishedKeys.flatMap(copiesOfCachedKey)
-        case .setting: holders
+        case .setting: holders + earlierLogins
         case .leases: accounts(endWithCaller: true)
         case .federation(let mayHitNode): nodes + (mayHitNode ? [Self.clients] : [])
         case .abandonment(let names): names.sorted().map(Self.abandoned)
         case .authority: [Self.formerAuthority]
         case .custodians(let names): (names?.sorted() ?? [""]).map(Self.formerCustodian)
+        case .operators(let names): names.sorted().flatMap(rights(ofFormerOperator:))
         case .seals: [Self.formerSeals]
         }
     }
@@ -128,7 +144,7 @@ package struct Reach: Sendable {
 
     // MARK: What callers keep
 
-    private var keptByCallers: [Remainder] { cachesFromNow + clusterCaches { _ in true } + fetched }
+    private var keptByCallers: [Remainder] { cachesFromNow + clusterCaches { _ in true } + fetched + secretIDs }
 
     private var cachesFromNow: [Remainder] {
         caches(until: CacheExposure(longestAge: longestCacheAge, staleness: staleness)?.end(after: now))

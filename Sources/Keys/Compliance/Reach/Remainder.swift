@@ -26,10 +26,29 @@ package struct Remainder: Hashable, Sendable {
         /// Copies of a disk under its former seals.
         case seals
         case exported, imported, released, publicKey, grants, secrets, accounts
+        /// Wrapped answers of the Vault API.
+        case wrapped
+        /// Secret ids, and the tokens of logins with them.
+        case secretIDs, tokens
+        /// The tokens that one login method has given out.
+        case logins
+        /// The policies that allow something to a former operator.
+        case policies
+        /// A caller's signing key.
+        case approver
+        /// What one caller has made for others.
+        case credentials, bindings, issuedGrants
+        /// Stands for what the asker has no right to see of a caller.
+        case hidden
+
+        /// Whether a node answers with one for each caller or login method, among which the asker picks.
+        package var isAboutOne: Bool {
+            [.approver, .custodian, .credentials, .bindings, .issuedGrants, .hidden, .logins].contains(self)
+        }
     }
 
     package let kind: Kind
-    /// The node, partner, cluster or custodian; empty where the kind has no names.
+    /// The node, partner, cluster, caller or login method; empty where the kind has no names.
     package let subject: String
     /// The latest end, in milliseconds since 1970. Nil if it does not end by itself.
     package let until: Int64?

@@ -7,8 +7,8 @@ extension Assessment {
             "stillServing", ["key", "state", "kind", "subject", "until", "meaning"],
             note: "What may still serve of versions that are out of use, and of publications that have ended. Without "
                 + "a date it does not end by itself. A disabled key and a floor have no date of their own, so their "
-                + "caches count from this report. Holders and Kubernetes clusters are not asked: `claviger key show` "
-                + "names those too.", forEach: keys
+                + "caches count from this report. Holders, Kubernetes clusters and wrapped answers are left out: "
+                + "`claviger key show` names those too.", forEach: keys
         ) { key, row in
             var reach = Reach(now: now, rule: state.rule, lifecycle: state.lifecycle)
             reach.longestCacheAge = key.longestCacheAge(tenant: tenants[key.tenant])

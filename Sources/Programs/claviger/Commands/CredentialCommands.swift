@@ -141,7 +141,8 @@ struct CredentialCommand: ParsableCommand {
         }
 
         func run() async throws {
-            try await user.federation.withdraw(.caller, of: user.scope, needing: "credentials") {
+            let caller = user.federation.user(user.name, of: user.scope)
+            try await user.federation.withdraw(.caller, of: user.scope, about: caller, needing: "credentials") {
                 try await $0.revokeCredentials(of: user.name, in: user.scope, accessKey: accessKey ?? "")
             }
             try user.federation.output.item(

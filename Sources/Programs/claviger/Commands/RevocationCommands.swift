@@ -206,9 +206,11 @@ struct RevocationOptions: ParsableArguments {
             if !PrincipalPattern.namesTenant(subject) { Self.warnOfTenant(inReason: reason, of: issuer) }
             guard isRevoked else { return }
             let identity = uri ?? certificate?.identity
-            await client.remaindersInFederation(
-                endsCaller: identity?.nodeName == nil, mayHitNode: identity.map { $0.nodeName != nil } ?? true
-            ).warn()
+            let caller: Concerned = identity.map { .named($0.uri) } ?? .unnamed
+            let remainders = await client.remaindersInFederation(
+                ending: identity?.nodeName == nil ? caller : nil,
+                mayHitNode: identity.map { $0.nodeName != nil } ?? true)
+            Self.warn(of: remainders)
             await federation.warnOfCopies(afterRevoking: subject, named: identity, by: client)
             await federation.warnOfOtherTrustDomains(in: subject)
             if key != nil { await federation.warnIfFingerprintOfPartner(subject) }
@@ -231,11 +233,14 @@ struct RevocationOptions: ParsableArguments {
             try federation.output.item(result, text: ([title] + grants.lines(isByKey: false)).joined(separator: "\n"))
             grants.warn()
             guard isRevoked else { return await Self.warnIfRevokedEverywhere(subject, by: client) }
-            await client.remainders(after: .caller, of: placement).warn()
+            Self.warn(of: await client.remainders(after: .caller, of: placement, about: .named(subject)))
             await federation.warnOfCopies(afterRevoking: subject, named: name, in: [placement], by: client)
             await federation.warnOfOtherTrustDomains(in: subject, placements: [placement])
         }
     }
+
+    /// The output has already listed the caller's grants one by one.
+    private static func warn(of remainders: [RemainderRow]) { remainders.filter { !$0.isOfIssuedGrants }.warn() }
 
     private static func outcome(_ isRevoked: Bool, _ isChanged: Bool) -> String {
         switch (isRevoked, isChanged) {

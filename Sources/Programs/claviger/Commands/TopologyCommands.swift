@@ -72,7 +72,9 @@ struct TopologyCommand: ParsableCommand {
                     result.notChecked = stored.notChecked + rules.notChecked
                 }
                 if !result.diff.isEmpty {
-                    await client.remainders(afterApplying: file.topology, to: before, abandoning: change.abandon).warn()
+                    await client.remainders(
+                        afterApplying: file.topology, to: before, diff: result.diff, abandoning: change.abandon
+                    ).warn()
                 }
                 if strict { try Self.requireAll(of: file.path, in: result) }
             }

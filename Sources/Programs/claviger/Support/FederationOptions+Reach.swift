@@ -9,11 +9,11 @@ extension FederationOptions {
     @discardableResult
     func withdraw<Outcome>(
         _ change: Claviger_V1_DescribeReachRequest.Change, of name: String, partner: String = "",
-        needing feature: String, _ work: (FailoverClient) async throws -> Outcome
+        about concerned: Concerned = .nobody, needing feature: String, _ work: (FailoverClient) async throws -> Outcome
     ) async throws -> Outcome {
         try await use(needing: feature) { client in
             let outcome = try await work(client)
-            await client.remainders(after: change, of: name, partner: partner).warn()
+            await client.remainders(after: change, of: name, partner: partner, about: concerned).warn()
             return outcome
         }
     }
@@ -30,6 +30,12 @@ extension FederationOptions {
             guard isItsNode || partner.authorities.contains(where: { $0.keyFingerprint == subject }) else { continue }
             await client.copies(sharedWith: partner.name, in: placement).warn()
         }
+    }
+
+    /// A user of `placement/tenant`, whose trust domain is that of the identity that calls.
+    func user(_ name: String, of scope: String) -> Concerned {
+        guard let domain = try? identity().summary().identity?.trustDomain else { return .unnamed }
+        return .named("spiffe://\(domain)/tenant/\(scope.split(separator: "/").last ?? "")/user/\(name)")
     }
 
     /// The `placement/tenant` with which the name of a key or an alias begins.

@@ -6,6 +6,13 @@ import ProgramSupport
 import Topology
 
 extension FederationTopology {
+    /// No call lists the operators. The plan has them in a line whose form is released: `~ operators: [A, B] -> [A]`.
+    fileprivate func droppedOperators(in diff: [String]) -> [String] {
+        let words = diff.first { $0.hasPrefix("~ operators: ") }?.split { "[], ".contains($0) } ?? []
+        let names = Set(words.map(String.init).filter { $0.hasPrefix("spiffe://") })
+        return names.subtracting(operators.map { "\($0)" }).sorted()
+    }
+
     /// Every node has the topology file, so a tenant's name in it is in every jurisdiction.
     func warnOfTenants() {
         for placement in placements where placement.policy.map(PolicyRow.namesTenant) == true {
@@ -27,10 +34,11 @@ extension FailoverClient {
         await remaindersInFederation(mayHitNode: hasRemoved) + .after(.abandonment(nodes))
     }
 
-    /// The nodes that may go on with former operators or a former rule. `before` is the federation as it was.
+    /// What former operators keep, and the nodes that may go on with them or with a former rule. `before` is the
+    /// federation as it was, and `diff` has the lines of the plan.
     func remainders(
         afterApplying topology: FederationTopology, to before: Claviger_V1_DescribeFederationResponse,
-        abandoning nodes: [String]
+        diff: [String], abandoning nodes: [String]
     ) async -> [RemainderRow] {
         let placements = before.placements.filter { $0.group != 0 }
         guard !placements.isEmpty else { return [] }
@@ -43,6 +51,7 @@ extension FailoverClient {
                 || !former.servePlaintextAt.allSatisfy(wanted.servePlaintextAt.contains)
             if isStricter { remainders += await self.remainders(after: .setting, of: former.name) }
         }
-        return remainders
+        let kept = placements.map(\.name).filter(topology.placements.map(\.name).contains)
+        return await remainders + self.remainders(afterDroppingOperators: topology.droppedOperators(in: diff), in: kept)
     }
 }

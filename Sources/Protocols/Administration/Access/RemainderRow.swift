@@ -15,6 +15,8 @@ package struct RemainderRow: Encodable, Sendable {
     package fileprivate(set) var text: String
 
     package var isUnknown: Bool { kind == Self.unknownKind }
+    package var isOfIssuedGrants: Bool { kind == Remainder.Kind.issuedGrants.rawValue }
+    package var isAboutOne: Bool { Remainder.Kind(rawValue: kind)?.isAboutOne ?? false }
 
     init(_ remainder: Claviger_V1_DescribeReachResponse.Remainder) {
         kind = remainder.kind
@@ -40,7 +42,37 @@ package struct RemainderRow: Encodable, Sendable {
     }
 }
 
+/// The caller or the login method that a change is about.
+package enum Concerned: Sendable {
+    case nobody
+    /// A caller of whom only a key is known.
+    case unnamed
+    case named(String)
+}
+
 extension [RemainderRow] {
+    /// Drops the rows about others. One without a subject stands for anybody, unless its kind names its subjects.
+    fileprivate func picked(for concerned: Concerned) -> Self {
+        let kindsWithNames = Set(filter { $0.subject != nil }.map(\.kind))
+        return filter { row in
+            guard row.isAboutOne else { return true }
+            switch concerned {
+            case .nobody: return false
+            case .unnamed: return row.subject == nil
+            case .named(let name): return row.subject == name || !kindsWithNames.contains(row.kind)
+            }
+        }
+    }
+
+    /// Begins each text with its placement. An empty name stands for the federation.
+    func located(in placement: String) -> Self {
+        map { row in
+            var row = row
+            row.text = (placement.isEmpty ? "in the federation, " : "in placement \(placement), ") + row.text
+            return row
+        }
+    }
+
     /// For a withdrawal whose remainders follow from no state, and have no dates.
     package static func after(_ withdrawal: Withdrawal) -> Self {
         Reach(now: 0).remainders(after: withdrawal).map(RemainderRow.init)
@@ -55,12 +87,12 @@ extension [RemainderRow] {
 /// None of these throws, because the change is in force by the time that they are asked.
 extension FailoverClient {
     /// A placement without a quorum must not hold up the answer to an urgent command.
-    private static let timeForReach = TimeAmount.seconds(5)
+    static let timeForReach = TimeAmount.seconds(5)
 
     /// What may still serve after a change of a placement, a tenant, a key or a secret.
     package func remainders(
         after change: Claviger_V1_DescribeReachRequest.Change, of name: String, version: UInt32? = nil,
-        partner: String = ""
+        partner: String = "", about concerned: Concerned = .nobody
     ) async -> [RemainderRow] {
         var request = Claviger_V1_DescribeReachRequest()
         request.name = name
@@ -68,7 +100,8 @@ extension FailoverClient {
         request.partner = partner
         if let version { request.version = version }
         do {
-            return try await reach(of: request, timeout: Self.timeForReach).map(RemainderRow.init)
+            return try await reach(of: request, timeout: Self.timeForReach).map(RemainderRow.init).picked(
+                for: concerned)
         } catch {
             return [RemainderRow(unknownAfter: error)]
         }
@@ -94,20 +127,22 @@ extension FailoverClient {
         return await remainders(after: .partner, of: placement, partner: partner).filter { kinds.contains($0.kind) }
     }
 
-    /// What may still serve after a change of the directory. `endsCaller` adds what a caller may have kept of each
+    /// What may still serve after a change of the directory. `caller` adds what that caller may have kept of each
     /// placement. No placement is told who that caller is.
-    package func remaindersInFederation(endsCaller: Bool = false, mayHitNode: Bool = false) async -> [RemainderRow] {
+    package func remaindersInFederation(ending caller: Concerned? = nil, mayHitNode: Bool = false) async
+        -> [RemainderRow]
+    {
         let federation: Claviger_V1_DescribeFederationResponse
         do {
             federation = try await describeFederation()
         } catch {
             return [RemainderRow(unknownAfter: error)]
         }
-        async let kept = keptByCallers(of: endsCaller ? federation.placements.map(\.name) : [])
+        async let left = kept(by: caller ?? .nobody, of: caller == nil ? [] : federation.placements.map(\.name))
         // No date follows from a change of the directory, so the present one does not matter.
         var reach = Reach(now: 0)
         reach.silentNodes = await nodesWithoutDirectory(among: federation.nodes.map(\.name), but: federation.answeredBy)
-        return await reach.remainders(after: .federation(mayHitNode: mayHitNode)).map(RemainderRow.init) + kept
+        return await reach.remainders(after: .federation(mayHitNode: mayHitNode)).map(RemainderRow.init) + left
     }
 
     /// A node lists the revocations only when it has all that the directory has acknowledged.
@@ -121,15 +156,13 @@ extension FailoverClient {
         }
     }
 
-    private func keptByCallers(of placements: [String]) async -> [RemainderRow] {
+    private func kept(by caller: Concerned, of placements: [String]) async -> [RemainderRow] {
         let all = await withTaskGroup(of: [RemainderRow].self) { group in
             for name in placements {
                 group.addTask {
                     // The change is not in the placement's log, so it does not matter which holders have all of that.
-                    var rows = await self.remainders(after: .caller, of: name)
-                        .filter { $0.kind != Remainder.Kind.holder.rawValue }
-                    for place in rows.indices { rows[place].text = "in placement \(name), " + rows[place].text }
-                    return rows
+                    let rows = await self.remainders(after: .caller, of: name, about: caller)
+                    return rows.filter { $0.kind != Remainder.Kind.holder.rawValue }.located(in: name)
                 }
             }
             return await group.reduce(into: [RemainderRow]()) { $0 += $1 }

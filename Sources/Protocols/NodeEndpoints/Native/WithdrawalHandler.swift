@@ -1,9 +1,9 @@
 package import AccessOperations
 import ClientAPI
 import Compliance
+package import ComplianceOperations
 import FoundationEssentials
 package import KeyModel
-package import KeyOperations
 package import NIOCore
 import ServiceCore
 package import UnaryGRPC

@@ -85,7 +85,7 @@ extension ClusterRecordService {
 
 extension NodeCore {
     /// The records that go with the answer about a key. A caller without `getKeyUsage` gets none.
-    func visibleClusterRecords(of key: Key, in context: RequestContext) -> [RecordedCluster] {
+    package func visibleClusterRecords(of key: Key, in context: RequestContext) -> [RecordedCluster] {
         guard let runtime = placements[key.placement] else { return [] }
         let records = runtime.view.clusterRecords(of: key).all
         guard !records.isEmpty,

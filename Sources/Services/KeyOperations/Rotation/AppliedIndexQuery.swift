@@ -1,13 +1,23 @@
 import Cluster
-import KeyModel
+package import KeyModel
 import KeyReplication
 package import Peering
 import Raft
-import ServiceCore
+package import ServiceCore
 
 extension PeerService {
     /// Asks a holder how far it has applied a placement's log.
     package static let applied = PeerService(rawValue: 19)
+}
+
+extension NodeCore {
+    /// The holders that are not known to have applied all that this replica has.
+    package func holdersBehind(_ runtime: PlacementRuntime, among holders: [Holder], timeout: Duration) async
+        -> [Holder]
+    {
+        let query = AppliedIndexQuery(placement: runtime.name, index: runtime.appliedToken.index, core: self)
+        return await query.unanswered(of: holders, timeout: timeout)
+    }
 }
 
 /// The question to a placement's holders whether they have applied its log up to an index.

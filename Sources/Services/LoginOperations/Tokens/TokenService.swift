@@ -64,8 +64,7 @@ package struct TokenService: Sendable {
         return credentials.mayHaveCredentials(token.principal, at: runtime) ? token : nil
     }
 
-    private func validToken(_ stored: StoredResource<TokenRow>, at runtime: PlacementRuntime) throws(KMSError) -> Token?
-    {
+    func validToken(_ stored: StoredResource<TokenRow>, at runtime: PlacementRuntime) throws(KMSError) -> Token? {
         let row = stored.value
         let token = Token(
             row, digest: stored.id.name, expiresAt: stored.resource.expiresAt, in: runtime.name,
