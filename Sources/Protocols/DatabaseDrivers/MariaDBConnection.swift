@@ -44,16 +44,22 @@ final class MariaDBConnection {
 
     /// Runs one statement, and returns the first column of its rows. NULL is an empty text.
     @discardableResult
-    func run(_ statement: String) throws(DatabaseError) -> [String] {
+    func run(_ statement: String) throws(DatabaseError) -> [String] { try rows(statement).map { $0[0] } }
+
+    /// Like `run`, with all columns.
+    func rows(_ statement: String) throws(DatabaseError) -> [[String]] {
         guard mysql_real_query(handle, statement, UInt(statement.utf8.count)) == 0 else { throw failure }
         guard let result = mysql_store_result(handle) else {
             guard errorNumber == 0 else { throw failure }
             return []
         }
         defer { mysql_free_result(result) }
-        var column: [String] = []
-        while let row = mysql_fetch_row(result) { column.append(row[0].map { String(cString: $0) } ?? "") }
-        return column
+        let columns = 0..<Int(mysql_num_fields(result))
+        var rows: [[String]] = []
+        while let row = mysql_fetch_row(result) {
+            rows.append(columns.map { column in row[column].map { String(cString: $0) } ?? "" })
+        }
+        return rows
     }
 
     /// MariaDB accepts a literal wherever it expects the name of a user, a host or a role.

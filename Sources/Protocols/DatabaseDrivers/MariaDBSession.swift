@@ -4,8 +4,17 @@ import DatabaseServing
 
 /// The statements for MariaDB. Connector/C quotes every name and every text in them.
 final class MariaDBSession: DatabaseSession {
+    private static let watchInterval = Duration.seconds(1)
+    /// The wait for sessions that may be somebody else's is short, because other work waits behind it.
+    private static let waitForSuspects = Duration.milliseconds(250)
+    /// An error names so many sessions.
+    private static let namedSuspects = 10
+
     private let connection: MariaDBConnection
     private let accountHost: String
+    /// It ends with the connection, because a server that has restarted uses the numbers of sessions again.
+    private var owners = SessionOwners()
+    private var nextWatch = ContinuousClock.now
 
     init(_ connection: MariaDBConnection, accountHost: String) {
         self.connection = connection
@@ -22,6 +31,16 @@ final class MariaDBSession: DatabaseSession {
         try MariaDBRights(connection).missing(among: needed, accountHost: accountHost)
     }
 
+    func hasReplicas() throws(DatabaseError) -> Bool {
+        try !connection.run(
+            """
+            SELECT 1 FROM information_schema.PROCESSLIST WHERE COMMAND = 'Binlog Dump'
+            UNION SELECT 1 FROM information_schema.GLOBAL_STATUS
+            WHERE VARIABLE_NAME = 'WSREP_CLUSTER_SIZE' AND VARIABLE_VALUE NOT IN ('0', '1')
+            """
+        ).isEmpty
+    }
+
     // MARK: - The lock
 
     func lock(_ name: String) throws(DatabaseError) -> Bool {
@@ -32,10 +51,15 @@ final class MariaDBSession: DatabaseSession {
         // Every user may take a named lock, so an account could otherwise prevent its own removal.
         let strangers = try connection.run(
             """
-            SELECT USER FROM information_schema.PROCESSLIST WHERE ID = IS_USED_LOCK(\(key))
+            SELECT ID FROM information_schema.PROCESSLIST WHERE ID = IS_USED_LOCK(\(key))
                 AND USER <> (SELECT USER FROM information_schema.PROCESSLIST WHERE ID = CONNECTION_ID())
             """)
-        for user in strangers { _ = try signalSessions(of: user) }
+        for stranger in strangers.compactMap({ UInt64($0) }) {
+            try lookAtSessions()
+            // Other sessions of the same user may be waiting for the lock.
+            let sessions = owners.user(of: stranger).map { owners.remains(of: $0).sessions }
+            try signal(SessionOwners.Remains(sessions: sessions ?? [stranger]))
+        }
         if try connection.run("SELECT GET_LOCK(\(key), \(SessionLimits.lockWaitSeconds))") == ["1"] { return true }
         try unlock()
         return false
@@ -71,9 +95,8 @@ final class MariaDBSession: DatabaseSession {
     }
 
     func usersOfSessions(withPrefix prefix: String) throws(DatabaseError) -> [String] {
-        let text = try connection.literal(prefix)
-        return try connection.run(
-            "SELECT DISTINCT USER FROM information_schema.PROCESSLIST WHERE LEFT(USER, CHAR_LENGTH(\(text))) = \(text)")
+        try lookAtSessions()
+        return owners.users.filter { $0.hasPrefix(prefix) }.sorted()
     }
 
     /// MariaDB's rights hold for all accounts alike.
@@ -86,6 +109,7 @@ final class MariaDBSession: DatabaseSession {
         let name = try fullName(account.name, at: accountHost)
         let hash = try connection.literal(account.verifier)
         try connection.run("CREATE USER IF NOT EXISTS \(name) IDENTIFIED BY PASSWORD \(hash)")
+        owners.noteCreation(of: account.name)
         for role in account.memberOf {
             try connection.run("GRANT \(connection.literal(role)) TO \(name)")
             try connection.run("SET DEFAULT ROLE \(connection.literal(role)) FOR \(name)")
@@ -147,28 +171,62 @@ final class MariaDBSession: DatabaseSession {
         }
     }
 
-    /// Returns whether the user had a session.
-    private func signalSessions(of user: String) throws(DatabaseError) -> Bool {
-        let sessions = try connection.run(
-            "SELECT ID FROM information_schema.PROCESSLIST WHERE BINARY USER = \(connection.literal(user))")
-        try RemovalSteps.tryAll { steps throws(DatabaseError) in
-            for number in sessions.compactMap({ UInt64($0) }) { try steps.attempt(signalSession(number)) }
-        }
-        return !sessions.isEmpty
+    // MARK: - Sessions
+
+    func watchSessions() throws(DatabaseError) {
+        if nextWatch <= .now { try lookAtSessions() }
     }
 
-    private func signalSession(_ number: UInt64) throws(DatabaseError) {
+    private func lookAtSessions() throws(DatabaseError) {
+        owners.note(try MariaDBProcessList(connection: connection, accountHost: accountHost).read())
+        nextWatch = .now + Self.watchInterval
+    }
+
+    private func signalSessions(of user: String) throws(DatabaseError) {
+        try lookAtSessions()
+        try signal(owners.remains(of: user))
+    }
+
+    /// Returns only if no session can be the user's.
+    private func endSessions(of user: String) throws(DatabaseError) {
+        let isDropped = try fullNames(of: user).isEmpty
+        let deadline = ContinuousClock.now + Self.waitForSuspects
+        var looks = 0
+        try waitForEndOfSessions { () throws(DatabaseError) in
+            try lookAtSessions()
+            looks += 1
+            if isDropped { owners.noteDrop(of: user) }
+            let remains = owners.remains(of: user)
+            try signal(remains)
+            guard remains.sessions.isEmpty else { return true }
+            guard !remains.suspects.isEmpty else { return false }
+            // It takes two looks to clear a session, however slow the server is.
+            guard looks >= 2, deadline <= .now else { return true }
+            let named = remains.suspects.prefix(Self.namedSuspects).map { String($0) }.joined(separator: ", ")
+            throw DatabaseError(
+                .busy,
+                "MariaDB does not tell whose some busy sessions are, and they may be its own: \(named); wait for "
+                    + "them or end them, or turn performance_schema on and grant SELECT on its table threads")
+        }
+        owners.forget(user)
+    }
+
+    private func signal(_ remains: SessionOwners.Remains) throws(DatabaseError) {
+        try RemovalSteps.tryAll { steps throws(DatabaseError) in
+            for session in remains.sessions { try steps.attempt(kill("CONNECTION \(session)")) }
+            // The session survives this, and shows its own user afterwards.
+            for statement in remains.statements { try steps.attempt(kill("QUERY ID \(statement)")) }
+        }
+    }
+
+    private func kill(_ target: String) throws(DatabaseError) {
         do {
-            try connection.run("KILL CONNECTION \(number)")
+            try connection.run("KILL \(target)")
         } catch {
-            if connection.errorNumber == ER_KILL_DENIED_ERROR {
+            if [ER_KILL_DENIED_ERROR, ER_KILL_QUERY_DENIED_ERROR].contains(connection.errorNumber) {
                 throw DatabaseError(.refused, "a session stays open, because the administrator lacks CONNECTION ADMIN")
             }
-            guard connection.errorNumber == ER_NO_SUCH_THREAD else { throw error }
+            guard [ER_NO_SUCH_THREAD, ER_NO_SUCH_QUERY].contains(connection.errorNumber) else { throw error }
         }
-    }
-
-    private func endSessions(of user: String) throws(DatabaseError) {
-        try waitForEndOfSessions { () throws(DatabaseError) in try signalSessions(of: user) }
     }
 }

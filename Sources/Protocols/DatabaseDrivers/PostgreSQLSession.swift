@@ -24,6 +24,17 @@ final class PostgreSQLSession: DatabaseSession {
         try PostgreSQLRights(connection).missing(among: needed)
     }
 
+    /// A slot tells of a standby that is not connected. Logical replication, which has a database, copies no roles.
+    func hasReplicas() throws(DatabaseError) -> Bool {
+        try !connection.run(
+            """
+            SELECT 1 FROM pg_stat_replication AS sender JOIN pg_stat_activity USING (pid)
+            WHERE datid IS NULL AND sender.application_name NOT IN ('pg_basebackup', 'pg_receivewal')
+            UNION SELECT 1 FROM pg_replication_slots WHERE slot_type = 'physical' AND NOT temporary
+            """
+        ).isEmpty
+    }
+
     // MARK: - The lock
 
     func lock(_ name: String) throws(DatabaseError) -> Bool {
@@ -68,6 +79,9 @@ final class PostgreSQLSession: DatabaseSession {
 
     /// PostgreSQL forgets the name of a dropped role.
     func usersOfSessions(withPrefix prefix: String) throws(DatabaseError) -> [String] { [] }
+
+    /// PostgreSQL always names the login of a session.
+    func watchSessions() throws(DatabaseError) {}
 
     func retainControl(of accounts: AccountNames) throws(DatabaseError) {
         try PostgreSQLRights(connection).retainControl(of: accounts)

@@ -179,6 +179,24 @@ class PostgreSQL(Database):
         self._configure()
         self.start()
 
+    @contextmanager
+    def standby(self) -> Iterator[None]:
+        """Runs a hot standby of this server."""
+        source = [f"--host={self.folder}", f"--port={self.port}", "--username=postgres"]
+        options = ["--pgdata=standby", "--write-recovery-conf", "--checkpoint=fast", "--no-sync"]
+        self.run(*self._as_user, str(self._programs / "pg_basebackup"), *source, *options)
+        command = [*self._as_user, str(self._programs / "postgres"), "-D", "standby", "--listen_addresses="]
+        command += [f"--port={self._ports.reserve()}", f"--unix_socket_directories={self.folder}"]
+        server = Server(command, log=self.folder / "standby.log", environment=self.environment)
+        server.start(is_ready=lambda: self.sql("SELECT state FROM pg_stat_replication;") == ["streaming"])
+        try:
+            yield
+        finally:
+            server.send_signal(signal.SIGQUIT)
+            with contextlib.suppress(RunError):
+                wait_for("the standby has ended", lambda: not (self.folder / "standby/postmaster.pid").exists())
+            server.kill()
+
     @staticmethod
     def copy_programs(folder: Path) -> Path:
         """The server refuses to run as root, and another user may not reach the checkout."""
@@ -279,6 +297,10 @@ class MariaDB(Database):
     _CLIENT = (str(UNPACKED / "usr/bin/mariadb"), "--no-defaults", "--skip-column-names", "--raw", "--unbuffered")
     _OWNER = pwd.getpwuid(os.getuid()).pw_name
 
+    def __init__(self, *options: str) -> None:
+        super().__init__()
+        self._options = options
+
     def initialize(self) -> None:
         options = ["--no-defaults", f"--basedir={UNPACKED / 'usr'}", f"--datadir={self.folder / 'data'}"]
         options += ["--skip-name-resolve", "--innodb-log-file-size=8M"]
@@ -289,7 +311,7 @@ class MariaDB(Database):
         options += [f"--ssl-cert={self.authority}", f"--ssl-key={self.folder / 'server.key'}"]
         # The program must not depend on the server's usual way of quoting.
         options += ["--sql-mode=NO_BACKSLASH_ESCAPES"]
-        command = [str(UNPACKED / "usr/sbin/mariadbd"), *options]
+        command = [str(UNPACKED / "usr/sbin/mariadbd"), *options, *self._options]
         self.server = Server(command, log=self.folder / "log", environment=self.environment)
 
     def superuser(self, database: str) -> list[str]:

@@ -162,6 +162,10 @@ private final class FakeSession: DatabaseSession {
 
     func usersOfSessions(withPrefix prefix: String) throws(DatabaseError) -> [String] { world.state.usersOfSessions }
 
+    func hasReplicas() throws(DatabaseError) -> Bool { false }
+
+    func watchSessions() throws(DatabaseError) {}
+
     func retainControl(of accounts: AccountNames) throws(DatabaseError) {}
 
     func ends(ofAccountsWithPrefix prefix: String) throws(DatabaseError) -> [String: Int64] { world.state.ends }

@@ -85,6 +85,13 @@ package actor LeaseWorker {
         if isSweepDue {
             let needed = NeededRights(roles: roles, rotations: rotations, leasedAccounts: names)
             lacksRights = try !monitor.checkRights(needed, on: session)
+            try monitor.checkReplicas(on: session)
+        }
+        do throws(DatabaseError) {
+            try session.watchSessions()
+        } catch {
+            // A removal looks again, and reports a failure.
+            guard error.kind != .disconnected else { throw error }
         }
         // This answer only ends the wait. The work itself is read again under the lock.
         let waiting = try await source.work(

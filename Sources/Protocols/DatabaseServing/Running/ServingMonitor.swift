@@ -23,6 +23,7 @@ package final class ServingMonitor: Sendable {
     private let failingRotationCount: Gauge
     private let missingRights: Gauge
     private let failingRotations = Mutex<Set<String>>([])
+    private let hasWarnedOfReplicas = Mutex(false)
     private let throttle = Mutex(EventThrottle<String>())
 
     /// - Parameter onReady: called whenever the program has reached both the database and the federation again.
@@ -97,6 +98,20 @@ package final class ServingMonitor: Sendable {
     }
 
     // MARK: - Leases
+
+    /// Warns only once, because replicas are no fault that somebody could mend.
+    func checkReplicas(on session: any DatabaseSession) throws(DatabaseError) {
+        do {
+            guard !hasWarnedOfReplicas.withLock({ $0 }), try session.hasReplicas() else { return }
+            hasWarnedOfReplicas.withLock { $0 = true }
+            warn(
+                "the server has replicas, and a revocation ends no session there",
+                metadata: ["remedy": "end the sessions of removed accounts on each replica, or admit none there"])
+        } catch {
+            guard error.kind != .disconnected else { throw error }
+            warn("cannot check whether the server has replicas", error)
+        }
+    }
 
     func noteContact(with peer: Peer) {
         let gauge = contact(with: peer)

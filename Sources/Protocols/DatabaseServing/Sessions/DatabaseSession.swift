@@ -16,6 +16,8 @@ package protocol DatabaseSession: AnyObject {
     func requirePrimary() throws(DatabaseError)
     /// Asks the catalog, and changes nothing.
     func missingRights(among needed: NeededRights) throws(DatabaseError) -> [MissingRight]
+    /// Whether other servers copy this one's accounts, as far as it knows. No program can end the sessions there.
+    func hasReplicas() throws(DatabaseError) -> Bool
     /// Returns false if another program has kept the lock for `SessionLimits.lockWaitSeconds`.
     func lock(_ name: String) throws(DatabaseError) -> Bool
     func unlock() throws(DatabaseError)
@@ -28,6 +30,8 @@ package protocol DatabaseSession: AnyObject {
     func accounts(withPrefix prefix: String) throws(DatabaseError) -> [String]
     /// The users of open sessions, as far as the server still knows their names after their accounts are dropped.
     func usersOfSessions(withPrefix prefix: String) throws(DatabaseError) -> [String]
+    /// Notes whose the open sessions are, if the server may hide that later. It is cheap to call often.
+    func watchSessions() throws(DatabaseError)
     /// Takes the rights over these accounts that a later version of the server will require, and no longer give.
     func retainControl(of accounts: AccountNames) throws(DatabaseError)
     /// When the server itself ends each of these accounts, in milliseconds since 1970. Empty if it ends none.
