@@ -349,7 +349,7 @@ def test_an_object_that_gets_a_field_of_a_new_storage_version_during_the_rewrite
     api.request(f"{VALIDATORS}/upgrade", method="DELETE")
 
     assert api.request(upgraded)["spec"] == {**SPECS["plain"], "colour": "red"}
-    assert result.code == 1 and "have changed during the rewrite" in result.text, result.text + result.stderr
+    assert result.code == 1 and "have changed meanwhile" in result.text, result.text + result.stderr
     assert cluster.rewrite("--resource", "upgradeds").code == 0
 
 

@@ -74,6 +74,8 @@ struct ObjectWriter {
 
         let expected = FieldChange.all(from: before, to: try await dryRun(path))
         guard expected.isEmpty else {
+            // A storage version that is newer than the plan looks like a webhook.
+            try await confirmPlan()
             throw Stop.skipped(
                 "a write would \(FieldChange.summary(of: expected)); exempt this user from the mutating webhook or "
                     + "policy, or update the object yourself if the change is wanted")
@@ -110,7 +112,7 @@ struct ObjectWriter {
         } catch is ResourceRefusal {
             // The next run names the cause.
         }
-        throw Stop.skipped("both it and its resource have changed during the rewrite; run the command again")
+        throw Stop.skipped("the versions or webhooks of its resource have changed meanwhile; run the command again")
     }
 
     /// Only an object's managed fields tell that it may have fields of a version that is no longer served.
