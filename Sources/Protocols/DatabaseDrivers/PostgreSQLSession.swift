@@ -169,7 +169,14 @@ final class PostgreSQLSession: DatabaseSession {
 
     /// Returns whether the role had a session.
     private func signalSessions(of role: UInt32) throws(DatabaseError) -> Bool {
-        try !connection.run("SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE usesysid = \(role)").isEmpty
+        try signalSessions(where: "usesysid = \(role)")
+    }
+
+    /// The server demands the right to the function even if no row matches, so the sessions are looked for first.
+    private func signalSessions(where condition: String) throws(DatabaseError) -> Bool {
+        let sessions = "FROM pg_stat_activity WHERE \(condition)"
+        guard try !connection.run("SELECT pid \(sessions)").isEmpty else { return false }
+        return try !connection.run("SELECT pg_terminate_backend(pid) \(sessions)").isEmpty
     }
 
     private func endSessions(of role: UInt32) throws(DatabaseError) {
@@ -179,9 +186,7 @@ final class PostgreSQLSession: DatabaseSession {
     /// Sessions outlive a `DROP ROLE` by hand, and nothing tells any more whose they are.
     private func endSessionsOfDroppedRoles() throws(DatabaseError) {
         try waitForEndOfSessions { () throws(DatabaseError) in
-            try !connection.run(
-                "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE usesysid IS NOT NULL AND usename IS NULL"
-            ).isEmpty
+            try signalSessions(where: "usesysid IS NOT NULL AND usename IS NULL")
         }
     }
 

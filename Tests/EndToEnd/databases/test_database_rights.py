@@ -137,8 +137,7 @@ def test_an_account_whose_sessions_cannot_be_ended_is_dropped_and_its_lease_stay
             wait_for("the failure is told", lambda: "cannot remove an account" in program.log())
             assert not shop.works(account)
             assert shop.leases() == {account.user: "ended"}
-        if engine is MariaDB:
-            assert shop.await_equality(account.prefix) == set()
+        assert shop.await_equality(account.prefix) == set()
 
 
 def test_leases_are_renewed_and_revoked_after_an_upgrade_of_postgresql(vault_site):
