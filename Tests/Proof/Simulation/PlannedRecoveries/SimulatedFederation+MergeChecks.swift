@@ -53,6 +53,12 @@ extension SimulatedFederation {
             guard case .key(let outcome) = known.outcomes[index], outcome.refusal == nil else { return nil }
             return known.applied[index].flatMap { try? KeyCommandCodec.decode($0.payload) }.map { (index, $0) }
         }
+        for (index, command) in accepted where known.awaitsBackup {
+            // An interrupted restore can leave its group founded and open. Operators may keep that as the base.
+            guard case .backup(.history(.beginMerge)) = command.body else { continue }
+            events.note(.foundedRowsKept)
+            known.loads.append((index, isComplete: true))
+        }
         let writes = accepted.filter(\.command.body.isWrite)
         let ofOperators = writes.filter { write in
             disaster.jobs.contains { $0.principal == write.command.header.principal }

@@ -165,6 +165,7 @@ package enum RareEvent: Int, Hashable, Sendable, CaseIterable {
     case planEmptied, planInterrupted, fencedDiskReadmitted, diskSalvaged, lostWriteRepeated, warningAcknowledged
     case nameRevokedOnLostSide, revokedNameMerged, revocationOutlivedLift
     case remnantMerged, backupMerged, mergeLeftKey, sourceDiscarded, sourceReplacedSurvivor, namedBaseReplacedRows
+    case foundedRowsKept
     case versionRenumbered, keyRenamed, destroyedOnlyInPlacement, destroyedOnlyInSource, rightNotMerged
     case receiptAwaitedSource, startedFromCopies, divergedNodeFenced
     case auditRowWritten, auditRowNotRepeated, auditGapNoted
