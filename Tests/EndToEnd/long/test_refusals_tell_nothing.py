@@ -325,7 +325,8 @@ def test_aws(tenant, rights):
                 continue
             with pytest.raises(ClientError) as failure:
                 getattr(stranger, method)(**value(shape) | members)
-            answers[operation] = str(failure.value).replace(key, "KEY").replace(alias, "ALIAS").replace(alias[6:], "A")
+            # The name of the alias that exists is also a word of the messages, so the other name becomes that one.
+            answers[operation] = str(failure.value).replace(key, "KEY").replace("missing", "alias")
         return answers
 
     for key, unknown in [(key_id, other_id(key_id)), ("alias/alias", "alias/missing")]:
