@@ -30,17 +30,23 @@ struct NodeLimitTests {
             let pid = try #require(process.pid())
 
             let callers = try connect(700, to: try federation.node(name), in: federation)
+            // Refused callers pause before they come again, so the count at any one moment can be low.
+            var mostUsed = try descriptors(of: pid)
             // Longer than the store goes without opening a file.
             for number in 0..<80 {
                 _ = try await client.createKey("eu/acme/beside-\(number)")
+                mostUsed = max(mostUsed, try descriptors(of: pid))
                 try await Task.sleep(for: .milliseconds(100))
             }
             #expect(process.pid() == pid, "\(TextFile.lastLines(5, of: process.files.logPath))")
-            let used = try FileManager.default.contentsOfDirectory(atPath: "/proc/\(pid)/fd").count
-            #expect((100..<500).contains(used), "\(used) descriptors")
+            #expect((100..<500).contains(mostUsed), "\(mostUsed) descriptors")
             #expect(LocalFederation.isReady(try federation.node(name)))
             for caller in callers { await caller.close() }
         }
+    }
+
+    private func descriptors(of pid: pid_t) throws -> Int {
+        try FileManager.default.contentsOfDirectory(atPath: "/proc/\(pid)/fd").count
     }
 
     /// Callers with certificates, each with a connection that it makes again when it is refused.
