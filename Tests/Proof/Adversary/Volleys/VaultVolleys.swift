@@ -60,7 +60,7 @@ struct VaultVolleys: Sendable {
 
     private func brokenBodies() -> [VolleyKind] {
         let malformed = [
-            "{", "[]", "1", #"{"data":}"#, #"{"data":[]}"#, #"{"data":{"a":1,"a":2}}"#, #"{"data":{"a":"\ud800"}}"#,
+            "{", "[]", "1", #"{"data":}"#, #"{"data":[1]}"#, #"{"data":{"a":1,"a":2}}"#, #"{"data":{"a":"\ud800"}}"#,
             #"{"data":{},"options":{"cas":1e999}}"#, #"{"data":{},"options":{"cas":"x"}}"#, #"{"data":{}}}"#,
             #"{"data":{},"options":7}"#, #"{"data":"# + String(repeating: "[", count: 20_000),
         ]
