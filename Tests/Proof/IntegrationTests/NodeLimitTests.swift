@@ -29,9 +29,16 @@ struct NodeLimitTests {
             try await federation.start(name, daemon: program)
             let pid = try #require(process.pid())
 
-            let callers = try connect(700, to: try federation.node(name), in: federation)
-            // Refused callers pause before they come again, so the count at any one moment can be low.
-            var mostUsed = try descriptors(of: pid)
+            // On a busy machine, each handshake of a flood is displaced before it ends. So the first come one by one.
+            let node = try federation.node(name)
+            var callers: [UnaryClient] = []
+            try await eventually("callers hold descriptors of the node") {
+                callers += try connect(1, to: node, in: federation)
+                try await Task.sleep(for: .milliseconds(50))
+                return try descriptors(of: pid) >= 100
+            }
+            callers += try connect(700, to: node, in: federation)
+            var mostUsed = 0
             // Longer than the store goes without opening a file.
             for number in 0..<80 {
                 _ = try await client.createKey("eu/acme/beside-\(number)")
@@ -39,8 +46,8 @@ struct NodeLimitTests {
                 try await Task.sleep(for: .milliseconds(100))
             }
             #expect(process.pid() == pid, "\(TextFile.lastLines(5, of: process.files.logPath))")
-            #expect((100..<500).contains(mostUsed), "\(mostUsed) descriptors")
-            #expect(LocalFederation.isReady(try federation.node(name)))
+            #expect(mostUsed < 500)
+            #expect(LocalFederation.isReady(node))
             for caller in callers { await caller.close() }
         }
     }
