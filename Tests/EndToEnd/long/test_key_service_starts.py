@@ -84,7 +84,7 @@ def test_the_regular_test_of_a_seal_logs_in_as_a_start_would(node: Node, service
     with answering(service, Reply(503)):
         assert node.seal("prove", check=False).code == 1
         service.intercept = lambda request: Reply(400) if request.is_login else None
-        wait_for("the node has tested again", lambda: "503" not in node.problem("kms"))
+        wait_for("the node has tested again", lambda: "answers 503" not in node.problem("kms"))
         assert "answers 400" in node.problem("kms")
 
 
