@@ -140,6 +140,8 @@ def test_a_non_voter_serves_swaps_roles_and_leaves(site):
 
 def test_a_strict_apply_fails_while_a_non_voter_is_not_known_to_serve(site):
     site.kill(SOUTH)
+    # The non-voter has its copy, so nothing is open until it misses an epoch key.
+    site.claviger("placement", "turnover", "eu")
     wait_for("the step is open", lambda: site.json("topology", "plan", "topology.yaml")["notDone"])
 
     lenient = site.claviger("topology", "apply", "topology.yaml")
