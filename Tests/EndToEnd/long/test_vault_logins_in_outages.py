@@ -168,5 +168,6 @@ def test_the_authority_of_a_jurisdiction_logs_in_only_where_that_is_allowed(own_
             return vault.login("cert", identity=site.folder / f"app-{name}")
         return None
 
-    wait_for("the node trusts both authorities", lambda: login("US")).refused(400, "jurisdiction")
+    foreign = wait_for("the node trusts both authorities", lambda: login("US"))
+    foreign.refused(400, "the placement does not accept that certificate")
     login("EU").ok()
