@@ -19,6 +19,7 @@ from local_federation.signals import interrupt_on_signals
 
 if TYPE_CHECKING:
     from kmip_site import KMIPSite
+    from page_reader import Reader
     from partner_site import PartnerSite
     from vault_site import Caller, VaultSite
 
@@ -125,6 +126,21 @@ def start_at_released_level(programs, request) -> Callable[[Path], Federation]:
 def federation(start_federation) -> Federation:
     """The nodes of topology/three.yaml, for this test alone."""
     return start_federation(ROOT / "topology/three.yaml")
+
+
+@pytest.fixture
+def reader(start_federation) -> Iterator[Reader]:
+    """A reader of a guide, who has followed the tour's "Start a federation", for this test alone."""
+    from page_blocks import steps
+    from page_reader import Reader
+
+    topology = ROOT / "topology/local.yaml"
+    with Reader(start_federation(topology), topology) as opened:
+        # The first step is `make up`, whose work the fixture has done on free ports.
+        _, *preparations = steps("getting-started/tour.md", "Start a federation")
+        for step in preparations:
+            opened.play_step(step)
+        yield opened
 
 
 @pytest.fixture
