@@ -19,6 +19,7 @@ from botocore.awsrequest import AWSRequest
 from botocore.config import Config
 from botocore.credentials import Credentials
 from botocore.exceptions import ClientError
+from guide_snippets import snippets
 
 from local_federation import ROOT, Federation, Result, Server
 from local_federation.commands import run_command
@@ -57,10 +58,7 @@ def works(call: Any, **parameters: Any) -> bool:
 
 def snippet(page: str, heading: str) -> str:
     """Returns the first block of code below a heading of a guide."""
-    text = (ROOT / "docs/guides" / page).read_text(encoding="utf-8")
-    found = re.search(rf"^#+ {re.escape(heading)}\n.*?^```\w*\n(.*?)^```$", text, re.MULTILINE | re.DOTALL)
-    assert found, f"{page} has no snippet below {heading!r}"
-    return found[1]
+    return snippets(page, heading)[0]
 
 
 class AWSSite:

@@ -6,11 +6,12 @@ from local_federation import ROOT
 
 
 def snippets(page: str, heading: str) -> list[str]:
-    """Returns the blocks of code in a section of a guide."""
+    """Returns the blocks of code in a section of a guide, without those that show output."""
     text = (ROOT / "docs/guides" / page).read_text(encoding="utf-8")
     section = re.search(rf"^##+ {re.escape(heading)}\n(.*?)(?=^##+ |\Z)", text, re.MULTILINE | re.DOTALL)
     assert section, f"{page} has no section {heading!r}"
-    return re.findall(r"^```\w*\n(.*?)^```$", section[1], re.MULTILINE | re.DOTALL)
+    blocks = re.findall(r"^```(\w*)\n(.*?)^```$", section[1], re.MULTILINE | re.DOTALL)
+    return [code for language, code in blocks if language != "text"]
 
 
 def substituted(text: str, replacements: dict[str, object]) -> str:
