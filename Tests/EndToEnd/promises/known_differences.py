@@ -1,6 +1,6 @@
 """The differences from a release that later releases have shipped, and that therefore stay.
 
-Each is also in docs/guides/upgrading.md. A difference from the newest release breaks its promise, unless it only
+Each is also in docs/reference/compatibility.md. A difference from the newest release breaks its promise, unless it only
 begins when an operator raises the feature level: mend the program.
 """
 
