@@ -10,9 +10,10 @@ import pytest
 from cryptography.hazmat.primitives import hashes, serialization
 from cryptography.hazmat.primitives.asymmetric import ec, padding, rsa, utils
 from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption, PrivateFormat
+from guide_snippets import snippets
 from key_site import MESSAGE, KeySite
 
-from local_federation import ROOT, Federation
+from local_federation import Federation
 
 SECP256K1_ORDER = 0xFFFFFFFFFFFFFFFFFFFFFFFFFFFFFFFEBAAEDCE6AF48A03BBFD25E8CD0364141
 LARGE = bytes(range(256)) * 9000
@@ -60,7 +61,7 @@ def test_pyjwt_verifies_tokens_across_a_rotation_by_the_manual(
     monkeypatch.setenv("PATH", site.federation.programs.environment()["PATH"])
     for variable in ["CLAVIGER_ENDPOINT", "CLAVIGER_IDENTITY", "CLAVIGER_DIR"]:
         monkeypatch.delenv(variable, raising=False)
-    [snippet] = re.findall(r"```python\n(.*?)```", (ROOT / "docs/guides/signatures.md").read_text(), re.DOTALL)
+    snippet = snippets("jwts.md", "Issue and verify a token")[0]
     manual: dict[str, Any] = {}
     exec(snippet, manual)
     name = site.create(algorithm)
