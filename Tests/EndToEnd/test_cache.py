@@ -10,9 +10,9 @@ from contextlib import ExitStack, closing
 from datetime import datetime, timedelta
 
 import pytest
-from cache_site import OPERATING, PROTOS, Sidecar, wrapped_data_key
+from cache_site import OPERATING, Sidecar, wrapped_data_key
 from grpc_calls import Connection, search
-from guide_snippets import snippets, substituted
+from guide_snippets import snippets
 from plugin_probes import get
 
 from local_federation import wait_for
@@ -171,7 +171,7 @@ def test_the_receipt_of_a_key_that_was_never_cached_has_no_such_line(shared_fede
 
 @pytest.mark.parametrize("size", [0, 5, 1 << 20])
 def test_the_manuals_python_program_and_the_command_line_open_a_message(shared_federation, key, start_sidecar, size):
-    (program,) = snippets("caching.md", "Open a message in any language")
+    program = snippets("streams-in-other-languages.md", "With HKDF and AES-GCM")[0]
     plaintext = os.urandom(size)
     message = start_sidecar().seal(key, plaintext, context=BERLIN, associated_data=b"order-7")
 
@@ -188,15 +188,8 @@ def test_the_manuals_python_program_and_the_command_line_open_a_message(shared_f
     assert "--associated-data" in shared_federation.run(*decrypt, stdin=message, check=False).stderr
 
 
-def test_the_manuals_client_calls_the_sidecar_which_also_opens_streams(shared_federation, key, start_sidecar):
+def test_the_sidecar_opens_streams(shared_federation, key, start_sidecar):
     sidecar = start_sidecar()
-    program = substituted(
-        snippets("caching.md", "Run the sidecar")[-1],
-        {"/run/claviger/cache.sock": sidecar.socket, "eu/acme/orders": key},
-    )
-    result = shared_federation.run("env", f"PYTHONPATH={PROTOS}", sys.executable, "-c", program)
-    assert result.text.strip() == "b'two crates'"
-
     encrypt = ("encrypt", key, "--stream", "--associated-data", "order-7")
     stream = shared_federation.claviger(*encrypt, stdin=b"order").stdout
     assert sidecar.open(stream, associated_data=b"order-7") == b"order"

@@ -18,8 +18,9 @@ from pathlib import Path
 from typing import Any
 
 import pytest
+from guide_snippets import snippets
 
-from local_federation import ROOT, Federation
+from local_federation import Federation
 from local_federation.commands import Result
 from local_federation.waiting import PATIENCE_SECONDS
 
@@ -323,7 +324,7 @@ def test_associated_data_keeps_its_exact_bytes(site: Site) -> None:
 @pytest.fixture(scope="module")
 def manual_program() -> str:
     pytest.importorskip("tink", reason="SKIPPED: there is no Tink; make deps-interop")
-    return (ROOT / "docs/guides/files.md").read_text(encoding="utf-8").split("```python\n")[1].split("```")[0]
+    return snippets("streams-in-other-languages.md", "With Tink")[0]
 
 
 @pytest.mark.parametrize("size", [0, FIRST, len(PLAINTEXT)])
