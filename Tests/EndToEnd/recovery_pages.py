@@ -2,20 +2,26 @@
 
 import re
 import textwrap
+from collections.abc import Iterator
+from contextlib import contextmanager
 
 from disasters import APP, create_key, insist, issue, name_custodians
+from page_blocks import Step, steps
+from page_reader import Reader
 
 from local_federation import ROOT, Federation, Result
 from local_federation.federation import TRUST_DOMAIN
 
 LATE = "eu/acme/late"
 THIEF = f"spiffe://{TRUST_DOMAIN}/workload/thief"
+# The IDs of backups and remnants, places in a log, and the nodes of `start_with_learners`.
+VARYING = (r"\d{8}T\d{9}Z", r"(?:entry|term) \d+", r"^\d+(?=\s)", r"\bus-\d\b")
 # A person answers the question, and waits the five seconds that `placement recover` asks for.
 OPERATOR = """
 claviger() {
     case "$1 $2" in
     "recover "*) command claviger "$@" --yes; return ;;
-    "placement recover" | "restore eu") set -- "$@" --yes ;;
+    "placement recover" | "placement adopt" | "approval sign" | "restore eu") set -- "$@" --yes ;;
     esac
     for try in $(seq 60); do
         command claviger "$@" 2> said && { cat said >&2; return; }
@@ -37,8 +43,9 @@ def section(page: str, heading: str) -> str:
 
 
 def commands(page: str, heading: str) -> list[str]:
-    """The lines of the blocks under a heading."""
-    blocks = re.findall(r"^ *```\n(.*?)^ *```$", section(page, heading), re.MULTILINE | re.DOTALL)
+    """The lines of the blocks under a heading, without their output."""
+    found = re.findall(r"^ *```(\w*)\n(.*?)^ *```$", section(page, heading), re.MULTILINE | re.DOTALL)
+    blocks = [block for language, block in found if language != "text"]
     assert blocks, f"{page}.md has no commands under '{heading}'"
     return [line for block in blocks for line in textwrap.dedent(block).replace("\\\n", "").splitlines()]
 
@@ -50,6 +57,27 @@ def play(federation: Federation, lines: list[str], code: int = 0, **variables: o
     result = federation.run("env", *settings, "bash", "-euo", "pipefail", "-c", script, check=False)
     assert result.code == code, result.text + result.stderr
     return result
+
+
+def make_operator(reader: Reader) -> None:
+    """Lets a reader confirm what the commands ask, and find `/srv/claviger` in the federation's folder."""
+    reader.replacements["/srv/claviger"] = "srv"
+    reader.varying += VARYING
+    reader.run(OPERATOR)
+
+
+@contextmanager
+def operator_of(federation: Federation) -> Iterator[Reader]:
+    with Reader(federation) as reader:
+        make_operator(reader)
+        yield reader
+
+
+def consult_doctor(reader: Reader, runbook: str) -> list[Step]:
+    """Waits for the finding with which a runbook of recovery-by-hand.md begins, and returns its other steps."""
+    doctor, *others = steps("guides/recovery-by-hand.md", runbook)
+    reader.play_step(doctor, is_repeated=True)
+    return others
 
 
 def keep_beforehand(federation: Federation) -> None:

@@ -19,6 +19,7 @@ from disasters import (
     rejoin_with_stores,
     start_with_learners,
 )
+from recovery_pages import consult_doctor, operator_of
 
 from local_federation import wait_for
 
@@ -85,8 +86,12 @@ def test_a_forgotten_placement_serves_again(six):
     tenant = ["--endpoint", six.endpoints()[LEARNERS[0]], "--identity", "app"]
     assert six.claviger("placement", "adopt", "us", "--yes", *tenant, check=False).code != 0
 
-    adopt_and_recover(six, sealed)
+    with operator_of(six) as operator:
+        (adopt,) = consult_doctor(operator, "Forgotten placements and moves")
+        operator.play_step(adopt)
 
+    await_voters(six, "us")
+    expect_served(six, sealed)
     apply(six, US)
     insist(six, "placement", "verify")
 

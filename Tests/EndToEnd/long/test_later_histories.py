@@ -18,6 +18,7 @@ from disasters import (
     recover,
     start_with_learners,
 )
+from recovery_pages import consult_doctor, operator_of
 
 from local_federation import wait_for
 
@@ -63,6 +64,8 @@ def keep_later_history(six):
 
 def test_a_later_history_is_merged(six):
     old, late = divide(six)
+    with operator_of(six) as operator:
+        consult_doctor(operator, "Two histories of a placement")
     launch(six, WEST, CENTRAL)
 
     six.claviger("recover", "--yes")

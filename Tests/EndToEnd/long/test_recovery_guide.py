@@ -5,18 +5,27 @@ import re
 import pytest
 from disasters import CENTRAL, KEY, NORTH, WEST, at, await_fence, await_refusal, create_key, insist, launch, lose
 from health_probes import await_finding
-from recovery_pages import LATE, commands, export_audit, is_refused, keep_beforehand, play, section, set_up
+from page_blocks import steps
+from recovery_pages import LATE, commands, export_audit, is_refused, keep_beforehand, operator_of, play, section, set_up
 
 from local_federation import wait_for
 
-RECOVER = commands("recovery", "Disaster recovery")
+PAGE = "guides/recovery.md"
+AUDIT, _, AGAIN = commands("recovery", "A lost majority")
+RECOVER = [AUDIT, AGAIN]
 WAITS = 3
 
 
 @pytest.fixture
-def ciphertext(federation):
+def operator(federation):
+    with operator_of(federation) as reader:
+        yield reader
+
+
+@pytest.fixture
+def ciphertext(federation, operator):
     sealed = set_up(federation)
-    keep_beforehand(federation)
+    operator.play(PAGE, "What to keep beforehand")
     return sealed
 
 
@@ -39,7 +48,8 @@ def start(federation, *nodes):
         wait_for(f"{node} answers", lambda node=node: answers(node))
 
 
-def test_a_lost_majority_gets_back_the_keys_of_a_disk_that_returns(federation, ciphertext):
+def test_a_lost_majority_gets_back_the_keys_of_a_disk_that_returns(federation, operator, ciphertext):
+    alone, with_the_others = steps(PAGE, "A lost majority")
     late = leave_north_behind(federation)
     insist(federation, "key", "create", "eu/acme/only-west")
     only_west = insist(federation, "encrypt", "eu/acme/only-west", *at(federation, WEST), stdin=b"west").stdout
@@ -50,7 +60,7 @@ def test_a_lost_majority_gets_back_the_keys_of_a_disk_that_returns(federation, c
     lose(federation, CENTRAL)
     start(federation, NORTH)
 
-    assert f"start {WEST}" in play(federation, RECOVER, WAITS).text
+    assert f"start {WEST}" in operator.play_step(alone)
 
     assert insist(federation, "decrypt", "--identity", "app", stdin=ciphertext).stdout == KEY.encode()
     await_refusal(federation, "disabled", "decrypt", stdin=late)
@@ -60,21 +70,21 @@ def test_a_lost_majority_gets_back_the_keys_of_a_disk_that_returns(federation, c
     launch(federation, WEST)
     await_fence(federation, WEST)
     start(federation, CENTRAL)
-    play(federation, RECOVER)
+    operator.play_step(with_the_others)
 
     assert insist(federation, "decrypt", stdin=only_west).stdout == b"west"
     await_refusal(federation, "disabled", "decrypt", stdin=late)
-    insist(federation, "doctor")
+    operator.play(PAGE, "Afterwards", repeating=["doctor"])
 
 
-def test_a_total_loss_is_restored_with_the_shares_that_the_command_asks_for(federation, ciphertext):
+def test_a_total_loss_is_restored_with_the_shares_that_the_command_asks_for(federation, operator, ciphertext):
     lose(federation, WEST, CENTRAL, NORTH)
     federation.claviger("local", "up")
-    *releases, with_shares = commands("recovery", "Everything is lost")
-    (node,) = {re.search(r"--node \S+", line)[0] for line in releases}
+    asking, with_shares = steps(PAGE, "Everything is lost")
+    (node,) = set(re.findall(r"--node \S+", with_shares.commands))
 
-    assert f"custodian release eu {node}" in play(federation, [f"{RECOVER[0]} --original-is-lost"], WAITS).text
-    play(federation, [*releases, with_shares])
+    assert f"custodian release eu {node}" in operator.play_step(asking)
+    operator.play_step(with_shares)
 
     assert insist(federation, "decrypt", "--identity", "app", stdin=ciphertext).stdout == KEY.encode()
     insist(federation, "doctor")
@@ -113,11 +123,11 @@ def test_backups_that_cannot_be_read_are_not_passed_over(federation, ciphertext)
     newest.write_bytes(newest.read_bytes()[:100])
     lose(federation, WEST, CENTRAL, NORTH)
     federation.claviger("local", "up")
-    *releases, with_shares = commands("recovery", "Everything is lost")
+    _, _, *releases, with_shares = commands("recovery", "Everything is lost")
 
-    wrong_place = play(federation, [*releases, with_shares.replace("srv/backups", "srv/backups/eu")], 1)
+    wrong_place = play(federation, [AUDIT, *releases, with_shares.replace("srv/backups", "srv/backups/eu")], 1)
     assert "there is no backup of any placement" in wrong_place.stderr
 
-    assert f"backup {newest.name} is damaged" in play(federation, [with_shares], 1).text
-    play(federation, [f"{with_shares} eu --from {older.name}"])
+    assert f"backup {newest.name} is damaged" in play(federation, [AUDIT, with_shares], 1).text
+    play(federation, [AUDIT, f"{with_shares} eu --from {older.name}"])
     assert insist(federation, "decrypt", "--identity", "app", stdin=ciphertext).stdout == KEY.encode()
