@@ -3,8 +3,8 @@
 import shutil
 
 import pytest
-from aws_site import snippet
 from disasters import WEST, at, insist
+from page_blocks import assert_shown, steps
 
 from local_federation import ROOT, Federation
 
@@ -36,9 +36,12 @@ def test_the_example_decrypts_and_every_service_compiles(module_federation: Fede
     def run(script: str, *, check: bool = True):
         return federation.run("bash", "-euo", "pipefail", "-c", settings + script, check=check, seconds=600)
 
-    commands = snippet("clients.md", "Go").replace(" examples/", f" {ROOT}/examples/")
+    (step,) = steps("guides/clients.md", "Go")
+    commands = step.commands.replace(" examples/", f" {ROOT}/examples/")
     assert MODULE_LINE in commands
-    assert run(commands.replace(MODULE_LINE, "").replace("go run .", f"go run . {options}")).text == "order 7\n"
+    printed = run(commands.replace(MODULE_LINE, "").replace("go run .", f"go run . {options}")).text
+    assert printed == "order 7\n"
+    assert_shown(step.shown, printed)
     assert "[permissionDenied]" in run(f"cd hello; go run . {options} -key eu/other/hello", check=False).stderr
 
     # Names that differ for protobuf can be equal in Go, and all services share one package.

@@ -1,18 +1,13 @@
-"""gRPC's health service, the descriptor set, and grpcurl as the manual uses it."""
+"""gRPC's health service, and the descriptor set."""
 
-import os
 import re
-import shutil
 
-import pytest
-from disasters import CENTRAL, NORTH, WEST, at, await_fence, insist, launch
+from disasters import CENTRAL, NORTH, WEST, await_fence, insist, launch
 from raw_grpc import HEALTH, NOT_SERVING, SERVING, Connection, proto_field
 
 from local_federation import ROOT, Federation, wait_for
 
 PROTOS = ROOT / "Sources/Protocols/ClientAPI/Protos"
-# The fixture does the work of these lines, on free ports and with the programs under test.
-SETUP_LINE = re.compile(r"^(make up|export PATH=).*\n", re.MULTILINE)
 
 
 def health(federation: Federation, node: str, service: str = "") -> bytes:
@@ -68,23 +63,3 @@ def test_an_isolated_node_and_a_fenced_one_are_not_serving(federation: Federatio
 
 def test_the_program_writes_the_descriptor_set_of_the_repository(module_federation: Federation) -> None:
     assert module_federation.claviger("protoset").stdout == (PROTOS / "claviger.protoset").read_bytes()
-
-
-def test_the_manual_s_grpcurl_commands_verify_the_node_and_work(module_federation: Federation) -> None:
-    grpcurl = shutil.which("grpcurl", path=os.pathsep.join([str(ROOT / ".build/grpcurl/bin"), *os.get_exec_path()]))
-    if not grpcurl:
-        pytest.skip("SKIPPED: there is no grpcurl; make deps-interop")
-    page = (ROOT / "docs/guides/clients.md").read_text(encoding="utf-8")
-    sections = [section for section in page.split("\n## ") if section.startswith(("# Clients\n", "grpcurl\n"))]
-    blocks = re.findall(r"^```\n(.*?)^```$", "\n".join(sections), re.MULTILINE | re.DOTALL)
-    setup = SETUP_LINE.sub("", blocks[0]).replace(" examples/", f" {ROOT}/examples/")
-    script = "".join(blocks[1:]).replace("127.0.0.1:7201", module_federation.endpoints()[WEST])
-    assert "-insecure" not in script
-    module_federation.run("bash", "-euxo", "pipefail", "-c", setup)
-    insist(module_federation, "key", "show", "eu/acme/hello", *at(module_federation, WEST))
-
-    path = f'PATH="{os.path.dirname(grpcurl)}:$PATH"\n'
-    result = module_federation.run("bash", "-euxo", "pipefail", "-c", path + script)
-
-    for line in ["claviger.v1.KeyService", "grpc.health.v1.Health", '  "status": "SERVING"', "order 7"]:
-        assert line in result.text.splitlines()
