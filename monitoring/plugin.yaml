@@ -1,5 +1,5 @@
 # Prometheus alert rules for Kubernetes plugins that are scraped as the job `claviger-plugin`.
-# docs/guides/kubernetes.md explains what the API server does in each case.
+# docs/reference/kubernetes-plugin.md explains what the API server does in each case.
 groups:
   - name: claviger-plugin
     rules:

@@ -3,6 +3,7 @@
 import json
 import re
 import subprocess
+import tempfile
 import unittest
 from pathlib import Path
 from typing import Any
@@ -356,9 +357,26 @@ class Jobs(unittest.TestCase):
                 self.assertEqual([name for name in names if not re.fullmatch(pattern, name)], [])
 
     def test_the_examples_of_the_manual_render(self) -> None:
-        for page in ("guides/jobs.md", "guides/kubernetes.md", "guides/running-the-proxy.md"):
+        for page in ("reference/helm-chart.md", "guides/running-the-proxy.md"):
             (example,) = re.findall(r"```yaml\n(.*?)```", (ROOT / "docs" / page).read_text(), re.DOTALL)
             self.assertEqual(helm(nodes(3) | yaml.safe_load(example)).stderr, "")
+
+
+class Guides(unittest.TestCase):
+    def test_helm_prints_what_the_guides_show(self) -> None:
+        folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        (folder / "topology").symlink_to(ROOT / "topology")
+        (folder / "topology.yaml").symlink_to(ROOT / "topology/three.yaml")
+        for page in ("kubernetes-nodes.md", "kubernetes-jobs.md"):
+            text = (ROOT / "docs/guides" / page).read_text()
+            steps = re.findall(r"```sh\n(.*?)```\s*```text\n(.*?)```", text, re.DOTALL)
+            self.assertTrue(steps)
+            for commands, shown in steps:
+                with self.subTest(commands):
+                    shell = ["bash", "-eo", "pipefail", "-c", commands]
+                    result = subprocess.run(shell, cwd=folder, capture_output=True, text=True, check=False)
+                    self.assertEqual(result.returncode, int("# exits with 1" in commands), result.stderr)
+                    self.assertRegex(result.stdout + result.stderr, ".*".join(map(re.escape, shown.split("..."))))
 
 
 unittest.main()

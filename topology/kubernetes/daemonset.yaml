@@ -1,4 +1,4 @@
-# Made from the chart by packaging/test-kubernetes --update; see docs/guides/kubernetes.md.
+# Made from the chart by packaging/test-kubernetes --update; see docs/guides/kubernetes-nodes.md.
 ---
 # Source: claviger/templates/plugin.yaml
 # It uses no Secret, ConfigMap or cluster DNS: the API server may need the plugin to read them.

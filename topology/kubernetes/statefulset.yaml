@@ -1,4 +1,4 @@
-# Made from the chart by packaging/test-kubernetes --update; see docs/guides/kubernetes.md.
+# Made from the chart by packaging/test-kubernetes --update; see docs/guides/kubernetes-nodes.md.
 ---
 # Source: claviger/templates/nodes.yaml
 apiVersion: policy/v1

@@ -1,7 +1,7 @@
 import KubernetesKMS
 import Testing
 
-@Suite("docs/guides/kubernetes.md")
+@Suite("docs/reference/kubernetes-plugin.md")
 struct PluginReferenceTests {
     @Test("The page has every key of the plugin's configuration")
     func keys() throws {
@@ -14,6 +14,6 @@ struct PluginReferenceTests {
             }
         }
         #expect(known.count > 10)
-        #expect(known.subtracting(try ReferencePage("guides/kubernetes.md").keys).sorted() == [])
+        #expect(known.subtracting(try ReferencePage("reference/kubernetes-plugin.md").keys).sorted() == [])
     }
 }

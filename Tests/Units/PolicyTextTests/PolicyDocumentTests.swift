@@ -95,7 +95,8 @@ struct PolicyDocumentTests {
     }
 
     @Test func `the manual's policy for a Kubernetes plugin allows what the plugin does, and nothing else`() throws {
-        let page = try String(contentsOfFile: "\(SourceTree.root)/docs/guides/kubernetes.md", encoding: .utf8)
+        let page = try String(
+            contentsOfFile: "\(SourceTree.root)/docs/reference/kubernetes-plugin.md", encoding: .utf8)
         let block = try #require(page.firstMatch(of: /cat > kubernetes.yaml <<'END'\n((?s).*?)\n *END/))
         let policy = try PolicyDocument.parse(String(block.1), name: "kubernetes")
         let statement = try #require(policy.statements.first)

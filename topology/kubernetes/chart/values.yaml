@@ -44,7 +44,7 @@ disruptionBudget:
   # How many nodes must stay ready when one is evicted. All of `nodes` but one if null.
   minAvailable: null
 
-# See docs/guides/kubernetes.md. Each field under `seals` of a node replaces the one here.
+# See docs/reference/helm-chart.md. Each field under `seals` of a node replaces the one here.
 seals:
   # Whether `passphrase` of the node's Secret is a seal. Turn it off only after `claviger seal remove passphrase`.
   passphrase: true
@@ -67,7 +67,7 @@ seals:
   # Lets a node connect only to DNS, the peer port, the signer's port, and what the rules under `egress` allow.
   networkPolicy: {enabled: false, egress: []}
 
-# CronJobs, one entry for each placement; see docs/guides/jobs.md. No task runs unless it is enabled.
+# CronJobs, one entry for each placement; see docs/guides/kubernetes-jobs.md. No task runs unless it is enabled.
 #   - placement: eu
 #     identitySecret: eu-backup          # with ca.pem, cert.pem and key.pem
 #     to: s3://backups/eu?endpoint=https://s3.example&region=eu-west-1
