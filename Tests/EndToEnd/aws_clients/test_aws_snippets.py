@@ -8,11 +8,16 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 from aws_site import HOLDERS, AWSSite, snippet, three_nodes
+from guide_snippets import shown_output
+from page_blocks import assert_shown
+from page_reader import Reader
 
 from local_federation import ROOT, Federation, Server, wait_for
 
 PAGE = "aws-clients.md"
 PROXY_IN_GUIDE = "http://127.0.0.1:7700"
+HAPROXY = ROOT / ".build/collectors/usr/sbin/haproxy"
+BALANCING = "For the AWS KMS and Vault APIs"
 
 pytestmark = pytest.mark.skipif(
     not (ROOT / ".build/aws-programs/installed").exists(), reason="SKIPPED: clients are missing; run make deps-aws"
@@ -28,33 +33,31 @@ def site(programs):
 
 @pytest.fixture(scope="module")
 def variables(site):
-    """The environment after the snippet of `aws`, with a proxy as the endpoint."""
+    """The environment after the first calls of `aws`, with a proxy as the endpoint."""
     with site.proxy() as url:
         variables = site.environment(site.user(name="guide"), url)
-        opened, arn = site.shell(snippet(PAGE, "aws") + 'echo "$KEY_ARN"', variables).text.splitlines()
+        script = snippet("aws-kms.md", "Encrypt and decrypt") + 'echo "$KEY_ARN"'
+        opened, arn = site.shell(script, variables).text.splitlines()
         assert opened == "order 7"
         yield {**variables, "KEY_ARN": arn}
-
-
-def test_a_new_credential_works_as_it_is_printed(site):
-    assert '"Keys"' in site.shell(snippet("aws-kms.md", "Create a credential")).text
 
 
 @pytest.mark.parametrize("client", ["boto3", "AWS Encryption SDK", "Tink"])
 def test_a_python_client_decrypts_what_it_has_encrypted(site, variables, client):
     (site.folder / "snippet.py").write_text(snippet(PAGE, client))
-    assert site.shell("python snippet.py", variables).text == "b'order 7'\n"
+    assert site.shell("python snippet.py", variables).text == shown_output(PAGE, client)
 
 
 def test_sops_decrypts_what_it_has_encrypted(site, variables):
-    assert site.shell(snippet(PAGE, "SOPS"), variables).text == "order 7\n"
+    assert site.shell(snippet(PAGE, "SOPS"), variables).text == shown_output(PAGE, "SOPS")
     assert "order 7" not in (site.folder / "order.sops").read_text()
 
 
 def test_cosign_makes_a_key_signs_and_verifies(site, variables):
     # Should cosign look for its public roots of trust, it finds a closed port.
     closed = f"http://127.0.0.1:{site.federation.ports.reserve()}"
-    assert "Verified OK" in site.shell(snippet(PAGE, "cosign"), {**variables, "HTTPS_PROXY": closed}).stderr
+    printed = site.shell(snippet(PAGE, "cosign"), {**variables, "HTTPS_PROXY": closed}).stderr
+    assert_shown(shown_output(PAGE, "cosign"), printed)
 
 
 def test_opentofu_applies_finds_no_changes_destroys_and_applies_again(site, variables):
@@ -64,7 +67,7 @@ def test_opentofu_applies_finds_no_changes_destroys_and_applies_again(site, vari
     (site.folder / "main.tf").write_text(text.replace("hashicorp/aws", str(source)))
     for command, outcome in [
         (f"init -plugin-dir={plugins}", "initialized"),
-        ("apply -auto-approve", "3 added"),
+        ("apply -auto-approve", shown_output(PAGE, "OpenTofu and Terraform")),
         ("plan -detailed-exitcode", "No changes"),
         ("destroy -auto-approve", "3 destroyed"),
         ("apply -auto-approve", "3 added"),
@@ -99,6 +102,16 @@ def test_openbao_unseals_itself_after_the_loss_of_a_region(site, variables):
         site.federation.start("eu-west")
 
 
+def test_the_commands_of_the_guide_to_haproxy_print_what_it_shows(site):
+    with Reader(site.federation, site.folder / "three.yaml", site.environment()) as reader:
+        reader.replacements["7700"] = site.federation.ports.reserve()
+        reader.run(f"PATH={HAPROXY.parent}:$PATH\ncat >haproxy.cfg <<'END'\n{snippet('haproxy.md', BALANCING)}END")
+        try:
+            reader.play("guides/haproxy.md", repeating=["grep DOWN"])
+        finally:
+            site.federation.start("eu-west")
+
+
 def servers_of(path):
     """Returns HAProxy's statistics by server."""
     with socket.socket(socket.AF_UNIX) as connection:
@@ -114,11 +127,11 @@ def test_haproxy_sends_calls_only_to_holders_that_serve(start_federation, tmp_pa
     site = AWSSite(start_federation(topology))
     port = site.federation.ports.reserve()
     statistics = site.folder / "haproxy.sock"
-    text = snippet("aws-kms.md", "With HAProxy") + "    server us-east 127.0.0.1:7704\n"
+    text = snippet("haproxy.md", BALANCING) + "    server us-east 127.0.0.1:7704\n"
     for number, actual in enumerate([port, *site.ports.values()]):
         text = text.replace(f":770{number}\n", f":{actual}\n")
     (site.folder / "haproxy.cfg").write_text(f"global\n    maxconn 100\n    stats socket {statistics}\n{text}")
-    command = [str(ROOT / ".build/collectors/usr/sbin/haproxy"), "-db", "-f", "haproxy.cfg"]
+    command = [str(HAPROXY), "-db", "-f", "haproxy.cfg"]
     haproxy = Server(command, log=site.folder / "haproxy.log", environment=site.environment())
 
     def serving():

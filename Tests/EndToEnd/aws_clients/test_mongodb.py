@@ -5,6 +5,7 @@ import shutil
 
 import pytest
 from aws_site import AWSSite, snippet, three_nodes
+from guide_snippets import shown_output
 
 from local_federation import ROOT, Server
 from local_federation.ports import listens
@@ -38,7 +39,7 @@ def test_fields_are_encrypted_and_decrypted_also_after_the_loss_of_a_region(star
     try:
         mongod.start(is_ready=lambda: listens(port))
         with site.proxy(f"--certificate {site.federation.directory}/nodes/eu-north/identity") as proxy:
-            assert run(writing, proxy) == "4111 1111\n"
+            assert run(writing, proxy) == shown_output("aws-clients.md", "MongoDB")
             assert run(writing, site.url("eu-central")) == "4111 1111\n"
             site.federation.kill("eu-west")
             assert run(writing, proxy) == "4111 1111\n"
