@@ -1,25 +1,30 @@
-"""Runs the snippets of the KMIP guide with the real clients, behind HAProxy, before and after the loss of a region."""
+"""Plays the KMIP guides with the real clients. Products run behind HAProxy, before and after the loss of a region."""
 
 import json
 import re
 import socket
 from contextlib import ExitStack, contextmanager
 
+import page_reader
 import pytest
-from aws_site import HOLDERS, AWSSite, three_nodes
+from aws_site import HOLDERS, AWSSite
+from guide_snippets import shown_output, substituted
 from guide_snippets import snippets as guide_snippets
-from guide_snippets import substituted
 from kmip_programs import BAO, HAPROXY, MONGOD, PYTHON, environment, needs_clients
 from kmip_site import KMIPSite
+from page_blocks import steps
 
-from local_federation import Federation, Server, wait_for
+from local_federation import ROOT, Federation, Server, wait_for
 from local_federation.commands import run_command
 
 pytestmark = needs_clients
 
+TOPOLOGY = ROOT / "topology/local.yaml"
+PRODUCTS = "kmip-clients.md"
+
 
 def snippets(heading):
-    return guide_snippets("kmip.md", heading)
+    return guide_snippets(PRODUCTS, heading)
 
 
 def is_listening(port):
@@ -42,7 +47,7 @@ class Reader:
         return run_command(words, folder=self.folder, environment=variables, stdin=b"", check=check)
 
     def python(self, program):
-        return self.run(PYTHON, "-c", re.sub(r"\b5696\b", str(self.port), program))
+        return self.run(PYTHON, "-c", re.sub(r"\b5697\b", str(self.port), program))
 
     @contextmanager
     def server(self, program, *arguments, port):
@@ -62,7 +67,7 @@ class Reader:
             replacements[f"127.0.0.1:{5696 + number} port 770{number}"] = (
                 f"{self.site.endpoint(node)} port {http_ports[node]}"
             )
-        text = substituted(*snippets("Survive the loss of a region"), replacements)
+        text = substituted(*guide_snippets("haproxy.md", "For KMIP"), replacements)
         (self.folder / "haproxy.cfg").write_text(f"global\n    maxconn 100\n{text}")
         with self.server(HAPROXY, "-db", "-f", "haproxy.cfg", port=self.port):
             yield
@@ -83,22 +88,41 @@ class Reader:
 
 
 @pytest.fixture(scope="module")
-def reader(programs):
+def shell(programs):
+    """Has played the first guide, which opens the ports and connects the client `shop`."""
     with ExitStack() as cleanup:
         federation = cleanup.enter_context(Federation(programs))
-        topology = three_nodes(federation.folder)
-        KMIPSite.prepare(federation, topology)
-        federation.up(topology)
-        reader = Reader(KMIPSite(federation))
-        reader.run("bash", "-euc", *snippets("Connect a client"))
-        cleanup.enter_context(reader.balancer())
+        federation.up(TOPOLOGY)
+        shell = cleanup.enter_context(page_reader.Reader(federation, TOPOLOGY, environment(federation)))
+        first = federation.ports.reserve_row(6)
+        shell.replacements |= {str(5697 + offset): first + offset for offset in range(6)}
+        _, policy = steps("getting-started/tour.md", "Start a federation")
+        shell.play_step(policy)
+        shell.play("guides/kmip.md", repeating=["create.py shop"])
+        yield shell
+
+
+@pytest.fixture(scope="module")
+def reader(shell):
+    reader = Reader(KMIPSite(shell.federation))
+    with reader.balancer():
         yield reader
 
 
-def test_pykmip_creates_activates_and_fetches_a_key(reader):
-    identifier, length = reader.python(*snippets("PyKMIP")).text.split()
+def test_pykmip_creates_activates_and_fetches_a_key_through_the_balancer(reader):
+    program = substituted((reader.folder / "create.py").read_text(), {"disks": "balanced", "sys.argv[1]": '"shop"'})
+    direct = reader.site.endpoint().rpartition(":")[2]
+    identifier, _, length, _ = reader.python(substituted(program, {direct: reader.port})).text.split()
     key = reader.federation.json("key", "show", f"eu/acme/kmip-{identifier.replace('-', '')}")
     assert (length, key["kmipId"], key["state"]) == ("32", identifier, "active")
+
+
+def test_an_appliance_is_bound_replaced_and_removed(shell):
+    shell.play("guides/kmip-bindings.md")
+
+
+def test_a_key_is_fetched_destroyed_and_brought_back(shell):
+    shell.play("guides/kmip-keys.md", repeating=["key show"])
 
 
 def test_mongodb_opens_old_fields_after_the_loss_of_a_region(reader):
@@ -107,17 +131,17 @@ def test_mongodb_opens_old_fields_after_the_loss_of_a_region(reader):
     fetching = substituted(delegated, {'{"delegated": True}': "{}", "4111 1111": "5555 4444"})
     (reader.folder / "mongo").mkdir()
     with reader.server(MONGOD, "--dbpath=mongo", "--bind_ip=127.0.0.1", f"--port={port}", "--nounixsocket", port=port):
-        assert reader.python(delegated).text.splitlines() == ["4111 1111"]
+        assert reader.python(delegated).text == shown_output(PRODUCTS, "MongoDB's field encryption")
         assert reader.python(fetching).text.splitlines() == ["4111 1111", "5555 4444"]
         with reader.without_a_region():
             assert reader.python(delegated).text.splitlines() == ["4111 1111", "5555 4444", "4111 1111"]
 
 
-def test_openbao_unseals_after_the_loss_of_a_region_and_not_with_a_disabled_key(reader):
-    creation, seal = snippets("OpenBao's seal")
-    [line] = [line for line in reader.run("bash", "-euc", creation).text.splitlines() if line.startswith("kmip id")]
+def test_openbao_unseals_after_the_loss_of_a_region_and_not_with_a_disabled_key(shell, reader):
+    _, seal = snippets("OpenBao's seal")
+    [line] = [line for line in shell.play(f"guides/{PRODUCTS}").splitlines() if line.startswith("kmip id")]
     port = reader.federation.ports.reserve()
-    configuration = substituted(seal, {"KMIP-ID": line.split()[-1], ":5696": f":{reader.port}"})
+    configuration = substituted(seal, {"KMIP-ID": line.split()[-1], ":5697": f":{reader.port}"})
     configuration += 'storage "pebbledb" { path = "bao" }\ndisable_clustering = true\n'
     configuration += f'listener "tcp" {{\n  address = "127.0.0.1:{port}"\n  tls_disable = true\n}}\n'
     (reader.folder / "bao").mkdir()
