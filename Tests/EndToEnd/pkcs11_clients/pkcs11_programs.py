@@ -1,7 +1,6 @@
 """The programs that load the PKCS #11 library in tests, and the guide's nginx."""
 
 import os
-import re
 import shutil
 import signal
 import socket
@@ -11,24 +10,20 @@ from contextlib import contextmanager
 from pathlib import Path
 
 import pytest
+from guide_snippets import snippets
+from page_blocks import assert_shown, steps
 from pkcs11_site import LIBRARY, Token
 
 from local_federation import ROOT, Result, Server, wait_for
 from local_federation.commands import run_command
 
 NGINX = ROOT / ".build/nginx/usr/sbin/nginx"
-GUIDE = (ROOT / "docs/guides/pkcs11.md").read_text(encoding="utf-8")
+PROGRAMS = "pkcs11-programs.md"
 
 needs_programs = pytest.mark.skipif(
     not (NGINX.exists() and all(map(shutil.which, ["pkcs11-tool", "p11tool", "ssh-keygen", "jarsigner", "certutil"]))),
     reason="SKIPPED: programs that use PKCS #11 are missing; run make deps-pkcs11",
 )
-
-
-def snippets(heading: str) -> list[str]:
-    section = re.search(rf"^##+ {re.escape(heading)}\n(.*?)(?=^##+ |\Z)", GUIDE, re.MULTILINE | re.DOTALL)
-    assert section, f"the guide has no section {heading!r}"
-    return re.findall(r"^```\w*\n(.*?)^```$", section[1], re.MULTILINE | re.DOTALL)
 
 
 class Reader:
@@ -44,8 +39,17 @@ class Reader:
         command = ["bash", "-euo", "pipefail", "-c", script]
         return run_command(command, folder=self.folder, environment=self.variables, stdin=b"", check=True)
 
-    def follow(self, *headings: str) -> str:
-        return self.run("".join(snippets(heading)[0] for heading in headings)).text
+    def follow(self, page: str, *headings: str) -> None:
+        """Runs each block below the headings in a shell of its own, and compares the output that the guide shows."""
+        for step in steps(f"guides/{page}", *headings):
+            printed = self.run(f"exec 2>&1\n{step.commands}").text
+            print(f"$ {step.commands}{printed}")
+            assert_shown(step.shown, printed)
+
+    def make_keys(self) -> None:
+        """Follows the guides until the token has the keys `web` and `release`, and a certificate for `web`."""
+        self.follow("pkcs11.md", "Create a key and sign")
+        self.follow(PROGRAMS, "p11tool", "OpenSSL")
 
 
 class Website:
@@ -54,7 +58,7 @@ class Website:
     def __init__(self, reader: Reader) -> None:
         self.folder = reader.folder
         self.port = reader.token.federation.ports.reserve()
-        server = snippets("nginx")[0].replace("/etc/nginx", str(self.folder))
+        server = snippets(PROGRAMS, "nginx")[0].replace("/etc/nginx", str(self.folder))
         server = server.replace("listen 443 ssl;", f"listen 127.0.0.1:{self.port} ssl; return 200 $pid;")
         assert "127.0.0.1" in server
         paths = "".join(f"{kind}_temp_path tmp;" for kind in ("client_body", "proxy", "fastcgi", "uwsgi", "scgi"))

@@ -21,7 +21,7 @@ DIGEST = bytes(range(32))
 def test_nginx_under_load_fails_no_handshake_while_a_region_dies(federation):
     with Token(federation, "--region", "eu-west", name="acme") as token:
         reader = Reader(token, PIN)
-        reader.follow("pkcs11-tool", "p11tool", "OpenSSL")
+        reader.make_keys()
         workers: list[bytes] = []
         is_over = threading.Event()
 

@@ -1,16 +1,18 @@
-"""Runs the snippets of the guide to PKCS #11 with the real programs."""
+"""Runs the snippets of the guides to PKCS #11 with the real programs."""
 
 import re
 import ssl
-import zipfile
 
+import page_reader
 import pytest
 from conftest import start
 from cryptography import x509
 from cryptography.hazmat.primitives import hashes, serialization
 from cryptography.hazmat.primitives.asymmetric import padding
+from guide_snippets import snippets
+from page_blocks import steps
 from pkcs11_host import Number, Room
-from pkcs11_programs import GUIDE, Reader, Website, needs_programs, snippets
+from pkcs11_programs import PROGRAMS, Reader, Website, needs_programs
 from pkcs11_site import CKM, CKO, PIN, Host, Token, verify_ecdsa
 
 from local_federation import ROOT
@@ -20,27 +22,29 @@ pytestmark = needs_programs
 
 @pytest.fixture(scope="module")
 def reader(programs, request):
-    """Has followed the first three snippets, which make the keys and the certificate, with the guide's PIN."""
+    """Has made the keys and the certificate of the guides, with their PIN."""
     with Token(start(programs, ROOT / "topology/three.yaml", request), name="acme") as token:
-        making = snippets("Try it")[0].splitlines()[0]
+        making = snippets("pkcs11.md", "Start the daemon")[0].splitlines()[0]
         pin = Reader(token, PIN).run(f"{making}; cat pin").text
         token.pin_file.write_text(pin, encoding="utf-8")
         token.restart()
         reader = Reader(token, pin)
-        assert "Verified OK" in reader.follow("pkcs11-tool", "p11tool", "OpenSSL")
+        reader.make_keys()
         yield reader
 
 
-def test_the_first_commands_start_a_daemon_that_ends_cleanly(reader):
-    first, variables = snippets("Try it")
-    variables = re.sub(r"export MODULE=.*", "", variables)
-    script = f"""mkdir first; cd first; export CLAVIGER_DIR=../.local
-        {first} daemon=$!; trap 'kill $daemon' ERR
-        until [ -S pkcs11.sock ]; do kill -0 $daemon; sleep 0.1; done
-        {variables} pkcs11-tool --module $MODULE --login --pin env:PIN --list-objects --type privkey
-        stat -c %a pkcs11.sock; kill $daemon; wait $daemon; test ! -e pkcs11.sock"""
-    printed = reader.run(script).text
-    assert "token eu.acme listens on" in printed and "release" in printed and printed.endswith("660\n")
+def test_the_first_commands_start_a_daemon_that_signs_and_ends_cleanly(reader):
+    federation = reader.token.federation
+    with page_reader.Reader(federation) as shell:
+        # The fixture's daemon has the tenant `acme` and the files of the federation's folder.
+        shell.replacements = {"acme": "anew", "$PWD/.build/release": federation.programs.folder}
+        shell.run("mkdir first; cd first; export CLAVIGER_DIR=../.local")
+        _, policy = steps("getting-started/tour.md", "Start a federation")
+        shell.play_step(policy)
+        shell.play("guides/pkcs11.md", "Start the daemon", repeating=["--list-slots"])
+        shell.play("guides/pkcs11.md", "Create a key and sign", "If the slot is empty")
+        printed = shell.run("cat pkcs11.log; stat -c %a pkcs11.sock; kill $!; wait $!; test ! -e pkcs11.sock")
+    assert "token eu.anew listens on" in printed and printed.endswith("660\n")
 
 
 def test_openssl_has_signed_with_pss_and_its_certificate_is_stored(reader):
@@ -52,7 +56,8 @@ def test_openssl_has_signed_with_pss_and_its_certificate_is_stored(reader):
 
 
 def test_the_log_explains_the_pin_files_that_openssl_misreads(reader):
-    assert len(set(re.findall(r"openssl rand -hex \d+", GUIDE))) == 1
+    guide = (ROOT / "docs/guides/pkcs11.md").read_text(encoding="utf-8")
+    assert len(set(re.findall(r"openssl rand -hex \d+", guide))) == 1
     for content, cause in [("7" * 32, "read only 31 bytes"), (reader.variables["PIN"] + "\n", "ends in a line break")]:
         (reader.folder / "misread").write_text(content, encoding="utf-8")
         key = "pkcs11:token=eu.acme;object=web;pin-source=file:$PWD/misread"
@@ -61,38 +66,28 @@ def test_the_log_explains_the_pin_files_that_openssl_misreads(reader):
 
 
 def test_a_certificate_authority_issues_and_revokes_with_its_key_in_claviger(reader):
-    request = "openssl req -new -newkey ed25519 -nodes -keyout shop.key -subj /CN=shop.example -out shop.csr"
-    reader.run(request)
-    reader.follow("A certificate authority")
+    with page_reader.Reader(reader.token.federation, environment=reader.variables) as shell:
+        shell.play("guides/pkcs11-ca.md", repeating=["key disable"])
     root = x509.load_pem_x509_certificate((reader.folder / "root.pem").read_bytes())
     assert root.public_key() == reader.token.public_key("root")
-    verify = "openssl verify -CAfile root.pem -purpose sslserver -verify_hostname shop.example"
-    assert reader.run(f"{verify} shop.pem").text == "shop.pem: OK\n"
-    assert "certificate revoked" in reader.run(f"! {verify} -crl_check -CRLfile root.crl shop.pem").stderr
 
 
 def test_openssh_signs_a_certificate(reader):
-    prompt = """printf '#!/bin/sh\\necho $PIN\\n' >askpass; chmod +x askpass
-        export SSH_ASKPASS=./askpass SSH_ASKPASS_REQUIRE=force; ssh-keygen -q -t ed25519 -N '' -f id_ed25519\n"""
-    reader.run(prompt + snippets("OpenSSH")[0])
+    reader.run("printf '#!/bin/sh\\necho $PIN\\n' >askpass; chmod +x askpass")
+    reader.variables |= {"SSH_ASKPASS": "./askpass", "SSH_ASKPASS_REQUIRE": "force"}
+    reader.follow(PROGRAMS, "OpenSSH")
     issued = serialization.load_ssh_public_identity((reader.folder / "id_ed25519-cert.pub").read_bytes())
     issued.verify_cert_signature()
     assert issued.signature_key() == reader.token.public_key("release")
 
 
 def test_java_signs_a_jar(reader):
-    with zipfile.ZipFile(reader.folder / "app.jar", "w") as jar:
-        jar.writestr("order.txt", "order 7")
-    assert re.search(r"^web,.*PrivateKeyEntry", reader.follow("Java"), re.MULTILINE)
+    reader.follow(PROGRAMS, "Java")
     assert "jar verified" in reader.run("jarsigner -J-Duser.language=en -verify app.jar").text
 
 
 def test_nss_makes_a_request_and_imports_its_certificate(reader):
-    request, storing = snippets("NSS")
-    reader.run(request)
-    reader.run("""openssl req -x509 -newkey rsa:2048 -nodes -keyout issuer.key -subj /CN=issuer -out issuer.pem
-        openssl x509 -req -in mail.csr -CA issuer.pem -CAkey issuer.key -out mail.pem""")
-    assert re.search(r"^eu.acme:Mail +u,u,u", reader.run(storing).text, re.MULTILINE)
+    reader.follow(PROGRAMS, "NSS")
 
 
 def test_nginx_serves_both_versions_of_tls_across_a_restart_of_the_daemon(reader):
@@ -105,14 +100,15 @@ def test_nginx_serves_both_versions_of_tls_across_a_restart_of_the_daemon(reader
 def test_the_table_of_mechanisms_is_the_library_s(reader, sanitized_library):
     with Host(sanitized_library, reader.token.socket) as host:
         listed, count = host.start(logs_in=False).call("C_GetMechanismList", 0, Room(8 * 64), Number(64))
-    documented = {CKM[name] for name in re.findall(r"`CKM_(\w+)`", GUIDE)}
+    reference = (ROOT / "docs/reference/pkcs11.md").read_text(encoding="utf-8")
+    documented = {CKM[name] for name in re.findall(r"`CKM_(\w+)`", reference)}
     assert sorted(memoryview(listed).cast("Q")[:count]) == sorted(documented)
 
 
 def test_the_policy_for_systemd_suffices_to_sign_and_shows_no_other_key(reader, sanitized_library):
     federation = reader.token.federation
     with Token(federation, rights=["verify"]) as token, Host(sanitized_library, token.socket) as host:
-        policy = re.search(r"<<END\n(.*?)END\n", snippets("Under systemd")[0], re.DOTALL)[1]
+        policy = re.search(r"<<END\n(.*?)END\n", snippets("pkcs11.md", "Under systemd")[0], re.DOTALL)[1]
         policy = policy.replace("$URI", token.principal).replace("acme", token.tenant.removeprefix("eu/"))
         (federation.folder / "web.yaml").write_text(policy, encoding="utf-8")
         federation.claviger("policy", "put", "eu", "web", "web.yaml")
