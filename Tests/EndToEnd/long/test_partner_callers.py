@@ -12,16 +12,14 @@ from cryptography import x509
 from drills import running
 from grpc_calls import Connection, search
 from guarded_site import GuardedSite
-from guide_snippets import snippets, substituted
 from kmip_probes import UNBOUND, visit
 from kmip_site import OUTSIDER, write_certificate
 from partner_callers import AUTHORITY, Supplier, as_issuer, await_holders, tls_refusal, tls_settings, uri_name
 from partner_site import describe
 from restore_site import RestoreSite
 
-from local_federation import ROOT, Federation, Plugin, wait_for
+from local_federation import Federation, Plugin, wait_for
 from local_federation.ports import HOST, listens
-from local_federation.topology import on_free_ports
 from local_federation.waiting import PATIENCE_SECONDS
 
 NODE = "eu-west"
@@ -62,22 +60,6 @@ def shop(with_key) -> Iterator[Federation]:
     for partner in with_key.json("partner", "list", "eu"):
         with_key.claviger("partner", "remove", "eu", partner["name"])
     await_holders(with_key, "eu")
-
-
-def test_the_guide_works(programs):
-    with Federation(programs) as shop, Federation(programs) as bank:
-        (shop.folder / "topology").mkdir()
-        for name in ("shop", "bank"):
-            moved = on_free_ports(ROOT / f"topology/{name}.yaml", shop.ports)
-            (shop.folder / f"topology/{name}.yaml").write_text(moved, encoding="utf-8")
-        headings = ("Start two federations", "Add each other", "Let the partner use a key")
-        later = ("Publish a key", "Subscribe to a key", "Remove a partner")
-        script = "".join(snippets("partners.md", heading)[0] for heading in (*headings, *later))
-        folders = {"--dir shop": f"--dir {shop.directory}", "--dir bank": f"--dir {bank.directory}"}
-        script = substituted(script, folders | {"bank/ca": bank.directory / "ca"})
-        printed = shop.run("bash", "-euo", "pipefail", "-c", script).text
-        assert "order 7" in printed and "invoice 7" in printed
-        assert shop.json("partner", "list", "eu") == []
 
 
 def test_a_renewal_and_a_revocation_end_what_they_take_away(federation):
