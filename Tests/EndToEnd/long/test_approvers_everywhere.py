@@ -1,4 +1,4 @@
-"""Every command that docs/guides/approvals.md lists, in a placement with approvers."""
+"""Every command that docs/reference/approvals.md lists, in a placement with approvers."""
 
 import json
 import shutil
