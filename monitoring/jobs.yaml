@@ -1,4 +1,4 @@
-# Prometheus alert rules for the recurring jobs. The runbook is docs/guides/jobs.md.
+# Prometheus alert rules for the recurring jobs. The runbook is docs/reference/jobs.md.
 groups:
   # From the textfile collector of a node exporter. The commands write claviger_job_*, claviger_drill_* and
   # claviger_audit_export_*. The packaged units add claviger_unit_*, also when a command writes nothing.
