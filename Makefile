@@ -139,8 +139,8 @@ deps-key-services: deps-python deps-moto ## install OpenBao, moto, PyKMIP and th
 		azure-identity==1.27.1
 	@tools/install-python .build/kmip-python pykmip==0.11.0
 
-deps-kubernetes: deps-python ## install etcd and kube-apiserver for the long tests; needs micromamba
-	@tools/install-kubernetes
+deps-kubernetes: deps-python ## install etcd, kube-apiserver and kubectl for the long tests; needs micromamba
+	@tools/install-kubernetes kubectl
 
 # The measure for failover, and an HSM and key services that can be taken away.
 deps-disasters:

@@ -1,4 +1,4 @@
-"""Plays the Kubernetes tutorial and the guides to the plugin with a real API server. They require kubectl on PATH."""
+"""Plays the Kubernetes tutorial and the guides to the plugin with a real API server."""
 
 import os
 import shutil
@@ -21,11 +21,10 @@ TUTORIAL = "getting-started/kubernetes-tutorial.md"
 @pytest.fixture
 def administrator(reader):
     """A reader who has the programs of Kubernetes, and no cluster but that of the test."""
-    assert shutil.which("kubectl"), "Install kubectl."
-    folders = os.pathsep.join(str(Path(find_program(name)).parent) for name in ("kube-apiserver", "etcd", "etcdctl"))
+    names = ("kube-apiserver", "kubectl", "etcd", "etcdctl")
+    folders = os.pathsep.join(str(Path(find_program(name)).parent) for name in names)
     # kubectl keeps a cache in the home folder.
     reader.run(f"export PATH={folders}:$PATH HOME=$PWD")
-    reader.varying.append(r"\b\d{8}T\d{9}Z\b")
     return reader
 
 
