@@ -8,7 +8,6 @@ import pytest
 from audit_searches import records
 from generated_secrets import ALL_RIGHTS, fields, history, schedules
 from grpc_calls import issue_identity
-from guide_snippets import snippets, substituted
 
 from local_federation import wait_for
 from local_federation.federation import TRUST_DOMAIN
@@ -139,9 +138,5 @@ def test_a_wrong_command_line_names_its_cause(refusal, line, cause):
     assert cause in refusal(line)
 
 
-def test_the_commands_of_the_guide_work(shared_federation, scope, refusal):
-    sections = ("Generate a value", "Rules", "Schedules")
-    script = "".join(snippets("generated-secrets.md", heading)[0] for heading in sections)
-    shared_federation.run("bash", "-euo", "pipefail", "-c", substituted(script, {"eu/acme": scope}))
-    assert re.fullmatch("[0-9]{8}", fields(shared_federation, f"{scope}/secret/shop/door")["pin"])
+def test_a_built_in_rule_cannot_be_replaced(scope, refusal):
     assert "built in" in refusal(f"rule put {scope} default --length 4 --alphabet digits")

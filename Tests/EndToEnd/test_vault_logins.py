@@ -312,10 +312,9 @@ def test_a_wrong_file_is_refused_with_its_cause(vault_site, text):
     assert text in refusal(vault_site, "login put eu/wrong-files method -", stdin=content.encode())
 
 
-def test_the_guides_files_are_accepted(vault):
-    site = vault.site
-    files = re.findall(r"^```yaml\n(.*?)^```$", (ROOT / "docs/guides/logins.md").read_text(), re.MULTILINE | re.DOTALL)
-    for number, document in enumerate(files):
-        vault.put_login(f"method-{number}", document)
-        assert site.claviger(f"login show {vault.scope} method-{number}").text == document
-    assert len(site.json(f"login list {vault.scope}")) == len(files) == 5
+def test_the_file_in_the_reference_is_accepted(vault):
+    page = (ROOT / "docs/reference/logins.md").read_text()
+    [document] = re.findall(r"^```yaml\n(.*?)^```$", page, re.MULTILINE | re.DOTALL)
+    vault.put_login("method", document)
+    assert vault.site.claviger(f"login show {vault.scope} method").text == document
+    assert len(vault.site.json(f"login list {vault.scope}")) == 1

@@ -23,6 +23,8 @@ from local_federation.commands import run_command
 UNPACKED = ROOT / ".build/databases"
 NEWEST = ROOT / ".build/postgresql"
 GUIDE = "databases.md"
+ROTATION_GUIDE = "database-rotation.md"
+RUNNING_GUIDE = "running-claviger-database.md"
 
 needs_databases = pytest.mark.skipif(
     not all((folder / "installed").exists() for folder in (UNPACKED, NEWEST)),
@@ -266,7 +268,7 @@ class PostgreSQL(Database):
         return self.sql("SELECT coalesce(usename, 'dropped') FROM pg_stat_activity WHERE usesysid IS NOT NULL;")
 
     def create_standing(self, first: str, second: str) -> None:
-        statements = snippets(GUIDE, "Rotate a standing password")[0]
+        statements = snippets(ROTATION_GUIDE, "Create two accounts")[0]
         self.sql(substituted(statements, {"shop_a": self.quoted(first), "shop_b": self.quoted(second)}))
 
     def set_locked(self, user: str, is_locked: bool) -> None:
@@ -328,7 +330,7 @@ class MariaDB(Database):
         return self.sql("SELECT USER FROM information_schema.PROCESSLIST;")
 
     def create_standing(self, first: str, second: str) -> None:
-        statements = snippets(GUIDE, "Rotate a standing password")[1]
+        statements = snippets(ROTATION_GUIDE, "Create two accounts")[1]
         self.sql(substituted(statements, {"shop_a": self.quoted(first), "shop_b": self.quoted(second)}))
 
     def set_locked(self, user: str, is_locked: bool) -> None:

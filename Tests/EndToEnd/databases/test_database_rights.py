@@ -3,7 +3,7 @@
 import re
 
 import pytest
-from database_servers import ENGINES, GUIDE, MariaDB, NewestPostgreSQL, PostgreSQL, needs_databases
+from database_servers import ENGINES, RUNNING_GUIDE, MariaDB, NewestPostgreSQL, PostgreSQL, needs_databases
 from database_site import SECRET, Shop, role
 from guide_snippets import snippets
 
@@ -165,6 +165,6 @@ def test_leases_are_renewed_and_revoked_after_an_upgrade_of_postgresql(vault_sit
             assert shop.is_gone(account) and not shop.works(account)
         assert database.sql("SELECT tableowner FROM pg_tables WHERE tablename = 'made';") == ["shop_writer"]
 
-        database.sql(*snippets(GUIDE, "Upgrade PostgreSQL to 16 or later"))
+        database.sql(*snippets(RUNNING_GUIDE, "Upgrade PostgreSQL to 16 or later"))
         shop.revoke(missed)
         assert shop.is_gone(missed)

@@ -1,54 +1,50 @@
-"""Follows the guide to database accounts, and checks the alert rules against a running program."""
+"""Follows the guides to database accounts, and checks the alert rules against a running program."""
 
 import json
 import re
 
 import pytest
-from database_servers import GUIDE, POSTGRESQLS, PostgreSQL, needs_databases
+from database_servers import GUIDE, POSTGRESQLS, ROTATION_GUIDE, RUNNING_GUIDE, UNPACKED, PostgreSQL, needs_databases
 from database_site import Shop
-from guide_snippets import snippets, substituted
+from guide_snippets import snippets
+from vault_reader import reader_with_token
 
-from local_federation import ROOT, Server, wait_for
+from local_federation import ROOT, wait_for
 
 pytestmark = needs_databases
 
 
 @pytest.mark.parametrize("engine", POSTGRESQLS)
-def test_a_reader_of_the_guide_leases_accounts_and_rotates_a_password(own_vault_site, engine):
+def test_a_reader_of_the_guides_leases_accounts_and_rotates_a_password(own_vault_site, engine):
     site = own_vault_site
-    user = site.caller("eu/acme", "shop")
-    variables = {name: value for name, value in user.variables().items() if not name.startswith("BAO_")}
-    log = site.folder / "guide.log"
-    with engine() as database:
-        rights, start = snippets(GUIDE, "Start the program")
-        start = substituted(start, {"127.0.0.1:7201": site.federation.endpoints()["eu-west"], "5432": database.port})
-        *configuration, command = start.splitlines()
+    leasing, rotating, running = (f"guides/{page}" for page in (GUIDE, ROTATION_GUIDE, RUNNING_GUIDE))
+    with engine() as database, reader_with_token(site) as reader:
+        reader.replacements["5432"] = database.port
+        reader.run(f"PATH={UNPACKED}/usr/lib/postgresql/15/bin:$PATH")
+        (site.folder / "admin-password").touch(mode=0o600)
         (site.folder / "admin-password").write_text(database.admin_password)
-        site.shell(rights + "\n".join(configuration))
-        program = Server(command.removesuffix("&").split(), log=log, environment=variables)
-        try:
-            program.start(is_ready=lambda: "the database is served" in log.read_text())
-            printed = site.shell(*snippets(GUIDE, "Lease an account"), variables).text
-            account = json.loads((site.folder / "account.json").read_text())["data"]
-            assert account["username"] in printed and account["username"] not in database.accounts()
+        reader.play(leasing, "Start the program", repeating=["database list"])
+        printed = reader.play(leasing, "Lease an account", "Renew and revoke it")
+        account = json.loads((site.folder / "account.json").read_text())["data"]
+        assert account["username"] in printed and account["username"] not in database.accounts()
 
-            (site.folder / "snippet.py").write_text(*snippets(GUIDE, "hvac"))
-            name = site.shell("python snippet.py", variables).text.strip()
-            assert name.startswith("clv_") and name not in database.accounts()
+        (site.folder / "snippet.py").write_text(*snippets(GUIDE, "hvac"))
+        name = reader.run("python snippet.py").strip()
+        assert name.startswith("clv_") and name not in database.accounts()
+        reader.play(leasing, "If no account comes")
 
-            create, _, configure, rotate = snippets(GUIDE, "Rotate a standing password")
-            database.sql(create)
-            site.shell(configure)
-            program.kill()
-            program.start(is_ready=lambda: "password rotated" in log.read_text())
-            # The first password is younger than an hour.
-            forced = site.shell(f"{rotate.strip()} --force")
-            assert "version 2 of secret/shop/db has a new password of shop_b" in forced.text
-            reader = site.caller("eu/acme")
-            wait_for("the holder has it", lambda: reader.get("secret/data/shop/db").data["metadata"]["version"] == 2)
-            assert database.admits("shop_b", reader.get("secret/data/shop/db").data["data"]["password"])
-        finally:
-            program.kill()
+        database.create_standing("shop_a", "shop_b")
+        reader.run("echo '  - {name: auditor, memberOf: [shop_auditor], ttl: 1h, maxTTL: 1h}' >>shop-database.yaml")
+        reader.play(rotating, "Start the rotation", "Rotate now", repeating=["secret get"])
+        login = "secret/data/shop/login"
+        admin = site.caller("eu/acme")
+        wait_for("the holder has it", lambda: admin.get(login).data["metadata"]["version"] == 2)
+        assert database.admits("shop_b", admin.get(login).data["data"]["password"])
+
+        reader.play(running, "Grant missing rights", "Move to another server", repeating=["grep"])
+        wait_for("no lease is left", lambda: site.json("lease list eu/acme") == [])
+        reader.run("bao read database/creds/reader")
+        reader.play(running, "Change the tenant, the mount or the name")
 
 
 def test_the_alert_rules_name_only_metrics_that_the_program_exports(vault_site):

@@ -10,6 +10,7 @@ from concurrent.futures import ThreadPoolExecutor
 import pytest
 from aws_site import three_nodes
 from guide_snippets import substituted
+from page_reader import Reader
 from vault_guide import needs_clients, reader_variables, snippets
 from vault_servers import HashiCorpVault, OpenBao
 from vault_site import VaultSite
@@ -20,6 +21,7 @@ from local_federation.federation import TRUST_DOMAIN
 from local_federation.waiting import PATIENCE_SECONDS
 
 GUIDE = "moving-from-vault.md"
+PAGE = f"guides/{GUIDE}"
 MESSAGE = encoded("seven pears")
 SIGNING_TYPES = ["ed25519", "ecdsa-p256", "ecdsa-p384", "ecdsa-p521", "rsa-2048", "mldsa-65", "mldsa-87"]
 SECRET_FIELDS = ["current_version", "created_time", "updated_time", "versions", "custom_metadata"]
@@ -63,11 +65,6 @@ def encrypt(side, key, **fields):
 
 def decrypt(side, key, ciphertext, **fields):
     return side.post(f"transit/decrypt/{key}", {"ciphertext": ciphertext, **fields})
-
-
-def step(heading):
-    [script] = snippets(heading, page=GUIDE)
-    return script
 
 
 # The whole move
@@ -183,30 +180,31 @@ def test_the_steps_of_the_guide_only_read_at_the_source_and_need_no_further_righ
         variables = reader_variables(server.root)
         del variables["VAULT_CACERT"]
         # The placement `bank` has no policy that gives the operator more than the guide does.
-        rights = substituted(step("2. Allow the move in Claviger"), {"put eu": "put bank"})
-        site.shell(step("1. Create a token at the source") + rights + step("3. Make the keys exportable"), variables)
-        tried = site.shell(substituted(step("4. Try the move"), {"eu/acme": "bank/acme"}), variables).text
-        assert "The move would be complete." in tried and "not listed" not in tried
-        assert "disabledUpsert" not in tried and "mountNotAtSource" not in tried
-        assert "sys/policies/acl: migration" in tried and "auth/approle/role: shop" in tried
+        with Reader(site.federation, environment=variables) as operator:
+            operator.replacements = {"eu/acme": "bank/acme", "eu migration": "bank migration"}
+            operator.replacements["http://127.0.0.1:8200"] = server.url
+            operator.play(PAGE, "1. Create a token at the source", "2. Allow the move in Claviger", "3. Try the move")
+            tried = operator.play(PAGE, "4. Make the keys exportable")
+            assert "not listed" not in tried and "disabledUpsert" not in tried and "mountNotAtSource" not in tried
+            assert "sys/policies/acl: migration" in tried and "auth/approle/role: shop" in tried
 
-        move = substituted(step("5. Move"), {"eu/acme": "bank/acme"})
-        site.shell(move, variables)
-        source.post("transit/keys/orders/rotate")
-        source.secret("shop/db", "second")
-        site.shell(move, variables)
-        source.post("transit/keys/orders/config", {"min_decryption_version": 2, "deletion_allowed": True})
-        site.shell(move, variables)
-        assert server.operations("migration") == {"read", "list"}
-        ciphertext = encrypt(source, "orders")
+            operator.play(PAGE, "5. Move")
+            move, _ = snippets("5. Move", page=GUIDE)
+            source.post("transit/keys/orders/rotate")
+            source.secret("shop/db", "second")
+            operator.run(move)
+            source.post("transit/keys/orders/config", {"min_decryption_version": 2, "deletion_allowed": True})
+            operator.run(move)
+            assert server.operations("migration") == {"read", "list"}
+            ciphertext = encrypt(source, "orders")
+            operator.play(PAGE, "7. Clean up")
 
-        clean_up, create_wrapping_key = snippets("7. Clean up", page=GUIDE)
-        site.shell(substituted(clean_up, {"eu/acme": "bank/acme", "delete eu": "delete bank"}), variables)
         source.key("later")
         later = Migration(source, reader)
         denied = later.run()
         assert denied.code == 1 and "manageMounts" in denied.stderr and "finish an upgrade" in denied.stderr
-        site.shell(rights + substituted(create_wrapping_key, {"eu/acme": "bank/acme"}), variables)
+        site.claviger("policy put bank migration migration.yaml")
+        site.shell(substituted(*snippets("Move more keys later", page=GUIDE), {"eu/acme": "bank/acme"}), variables)
         stopped = later.run()
         assert stopped.code == 1 and "vault-migration" in stopped.stderr and "destroyed" in stopped.stderr
         assert later.report("--wrapping-key", "bank/acme/second-migration")["complete"]
@@ -216,11 +214,11 @@ def test_the_steps_of_the_guide_only_read_at_the_source_and_need_no_further_righ
     assert decrypt(reader, "orders", ciphertext).data["plaintext"] == MESSAGE
 
 
-def test_the_guide_explains_every_reason():
+def test_the_reference_explains_every_reason():
     declarations = (ROOT / "Sources/Protocols/VaultMigration/Report/Reason.swift").read_text()
     names = re.findall(r"\w+", " ".join(re.findall(r"^    case (.*)", declarations, re.MULTILINE)))
-    guide = (ROOT / "docs/guides" / GUIDE).read_text()
-    assert names and [name for name in names if f"`{name}`" not in guide] == []
+    reference = (ROOT / "docs/reference/vault-migration.md").read_text()
+    assert names and [name for name in names if f"`{name}`" not in reference] == []
 
 
 def test_a_dry_run_changes_nothing_and_predicts_the_run(source, vault, migration):

@@ -6,12 +6,16 @@ import pytest
 import yaml
 from aws_site import three_nodes
 from guide_snippets import substituted
+from page_reader import Reader
 from vault_guide import PROXY_IN_GUIDE, needs_clients, reader_variables, snippets, supervised
+from vault_reader import reader_with_token
 from vault_site import Caller, VaultSite
 
 from kubernetes_demo.api_server import APIServer
 from kubernetes_demo.etcd import Etcd
 from local_federation import ROOT, Federation, Server, wait_for
+
+GUIDE = "secrets-in-pods.md"
 
 pytestmark = needs_clients
 
@@ -20,6 +24,7 @@ pytestmark = needs_clients
 class Cluster:
     api: APIServer
     administrator: Caller
+    reader: Reader
 
     def token(self, namespace, account, audiences):
         """Asks for a token as the kubelet does. Without audiences the token is for the API server."""
@@ -45,18 +50,18 @@ def cluster(programs):
         api = APIServer(
             federation, etcd_url=etcd.url, plugin_socket=federation.start_plugin("eu/cluster/secrets").socket
         )
-        with supervised(etcd), supervised(api), site.proxy() as url:
+        with supervised(etcd), supervised(api), site.proxy() as url, reader_with_token(site) as reader:
             etcd.start()
             api.start()
             for namespace in ("shop", "other"):
                 api.request("/api/v1/namespaces", body={"metadata": {"name": namespace}})
                 api.request(f"/api/v1/namespaces/{namespace}/serviceaccounts", body={"metadata": {"name": "shop"}})
-            cluster = Cluster(api, site.caller("eu/acme").at(url))
+            cluster = Cluster(api, site.caller("eu/acme").at(url), reader)
             (site.folder / "cluster.token").write_text(cluster.token("other", "shop", []))
             (site.folder / "cluster-ca.pem").write_bytes((site.folder / "serving.crt").read_bytes())
             issuer = api.request("/.well-known/openid-configuration")["issuer"]
-            variables = {**site.environment(), "ISSUER": issuer, "API_SERVER": issuer}
-            site.shell(*snippets("Let pods log in"), variables)
+            reader.run(f"ISSUER={issuer} API_SERVER={issuer}")
+            reader.play(f"guides/{GUIDE}", "Let pods log in")
             yield cluster
 
 
@@ -88,10 +93,23 @@ def agent(cluster, namespace):
         named(mounts, "secrets")["mountPath"]: folder,
         '"1m"': '"1s"',
     }
-    (folder / "agent.hcl").write_text(substituted(*snippets("Agent"), replacements))
+    (folder / "agent.hcl").write_text(substituted(*snippets("Agent", GUIDE), replacements))
     command = ["bao", "agent", f"-config={folder / 'agent.hcl'}"]
     variables = reader_variables(cluster.administrator.with_token(None))
     return Server(command, log=site.folder / f"agent-{namespace}.log", environment=variables), folder / "db-password"
+
+
+def test_the_check_of_the_guide_reads_the_secret(cluster):
+    cluster.store_password("first")
+    (cluster.reader.federation.folder / "shop.token").write_text(cluster.token("shop", "shop", ["claviger"]))
+    cluster.reader.play(f"guides/{GUIDE}", "Check the login")
+
+
+def test_further_clusters_get_methods_of_their_own(cluster):
+    for name in ("paris", "warsaw"):
+        cluster.reader.run(f"for end in .yaml .token -ca.pem; do cp cluster$end {name}$end; done")
+    cluster.reader.play(f"guides/{GUIDE}", "Add further clusters")
+    cluster.login("eu/acme", "paris", "shop", cluster.token("shop", "shop", ["claviger"])).ok()
 
 
 def test_the_agent_logs_in_and_a_new_version_reaches_its_file(cluster):

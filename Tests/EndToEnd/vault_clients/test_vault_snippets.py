@@ -1,4 +1,4 @@
-"""Runs the snippets of the guides with the real clients of Vault."""
+"""Plays the guides with the real clients of Vault."""
 
 import json
 import os
@@ -8,14 +8,17 @@ from contextlib import contextmanager
 import pytest
 from aws_site import three_nodes
 from guide_snippets import substituted
+from page_blocks import steps
 from vault_guide import PROXY_IN_GUIDE, needs_clients, reader_variables, snippets, supervised
-from vault_logins import is_valid, secret_id
-from vault_site import VaultSite
+from vault_logins import Signer, issuer_server
+from vault_reader import reader_with_token
+from vault_site import Caller, VaultSite, principal
 
 from local_federation import ROOT, Federation, Server, wait_for
 from local_federation.commands import run_command
 
 MARIADB = ROOT / ".build/mariadb/usr"
+CLIENTS = "guides/vault-clients.md"
 STOPPED = "mariadbd: Shutdown complete"
 
 pytestmark = needs_clients
@@ -29,19 +32,23 @@ def site(programs):
 
 
 @pytest.fixture(scope="module")
-def shop(site):
-    """The user that the guide begins with, behind a proxy, after the snippet of `bao`."""
-    # The address must come from the snippet, so the one that it replaces is a closed port.
-    nobody = site.caller("eu/acme", "shop").with_token(None).at(f"http://127.0.0.1:{site.federation.ports.reserve()}")
-    variables = reader_variables(nobody)
-    del variables["VAULT_CACERT"]
-    [first_steps] = snippets("Create a token", page="vault.md")
-    *_, password, token = site.shell(first_steps + 'echo; echo "$VAULT_TOKEN"', variables).text.split()
-    assert password == "first"
-    with site.proxy() as url:
-        shop = nobody.with_token(token).at(url)
-        assert run(shop, *snippets("bao and vault")).text.split()[-3:] == ["correct-horse", "order", "7"]
-        yield shop
+def reader(site):
+    """Has followed the guide to the Vault API, and the recipe for `bao`."""
+    with reader_with_token(site) as reader:
+        reader.play("guides/vault.md", "Add a mount")
+        start_proxy, lose_region = steps("guides/vault.md", "Survive the loss of a region")
+        reader.play_step(start_proxy)
+        wait_for("the proxy listens", lambda: "Sealed" in reader.run("bao status || true"))
+        reader.play_step(lose_region)
+        reader.play(CLIENTS, "bao and vault")
+        yield reader
+
+
+@pytest.fixture(scope="module")
+def shop(site, reader):
+    """Calls with the reader's token, through the reader's proxy."""
+    token, url = reader.run('echo "$VAULT_TOKEN" "$VAULT_ADDR"').split()
+    return Caller(site, "eu", "acme", principal("acme", "shop"), token, url)
 
 
 def run(caller, script, **variables):
@@ -65,27 +72,49 @@ def test_bao_has_rolled_a_secret_back(shop):
 
 
 def test_a_mount_of_the_guide_holds_secrets(shop):
-    run(shop, *snippets("Mounts", page="vault.md"))
     assert shop.get("teams/billing/data/db").data["data"] == {"password": "second"}
 
 
-def test_a_secret_id_logs_in_also_after_it_was_wrapped(site):
-    administrator = site.caller()
-    (site.folder / "approle.yaml").write_text(snippets("AppRole", page="logins.md")[0])
-    [login] = snippets("Log in with a secret ID", page="logins.md")
-    token = run(administrator, substituted(login, {"eu/acme": administrator.scope})).text.split()[-1]
-    assert is_valid(administrator.with_token(token))
-    unwrapped = run(administrator, snippets("Wrapped answers", page="logins.md")[0]).text.strip()
-    administrator.login("approle", secret_id(administrator) | {"secret_id": unwrapped}).ok()
+def test_a_user_without_a_policy_is_denied_and_its_token_is_revoked(reader):
+    reader.play("guides/vault.md", "If a request is denied", "Revoke a token")
 
 
-def test_hvac_reads_lists_encrypts_and_decrypts(site, shop):
-    (site.folder / "snippet.py").write_text(*snippets("hvac"))
-    assert run(shop, "python snippet.py").text.splitlines() == ["correct-horse", "['db', 'web']", "b'order 7'"]
+def test_the_guide_to_transit(reader):
+    reader.play("guides/transit.md")
 
 
-def test_sops_decrypts_what_it_has_encrypted_also_after_a_rotation(site, shop):
-    assert run(shop, *snippets("SOPS")).text == "order: seven pears\n"
+def test_the_guide_to_logins(reader):
+    reader.play("guides/logins.md")
+
+
+def test_the_guide_to_logins_with_a_certificate(reader):
+    reader.play("guides/certificate-logins.md")
+
+
+def test_the_guide_to_logins_with_a_jwt(site, reader):
+    signer = Signer(kid="first")
+    with issuer_server() as issuer:
+        issuer.pages["/.well-known/openid-configuration"] = {"issuer": issuer.url, "jwks_uri": f"{issuer.url}/keys"}
+        issuer.pages["/keys"] = {"keys": [signer.jwk]}
+        job = {"sub": "repo:acme/shop:main", "ref": "refs/heads/main"}
+        ann = {"email": "ann@example.org", "groups": ["security"], "amr": ["pwd", "hwk"], "acr": "phishing-resistant"}
+        (site.folder / "job.jwt").write_text(signer.sign(iss=issuer.url, **job))
+        (site.folder / "id-token").write_text(signer.sign(iss=issuer.url, **ann))
+        reader.replacements |= {"https://ci.example.org": issuer.url, "https://id.example.org": issuer.url}
+        reader.play("guides/jwt-logins.md")
+
+
+def test_a_path_that_claviger_lacks_is_refused(reader):
+    reader.play(CLIENTS, "If a client calls a path that Claviger lacks")
+
+
+def test_hvac_reads_lists_encrypts_and_decrypts(site, reader):
+    (site.folder / "shop.py").write_text(snippets("hvac")[0])
+    reader.play(CLIENTS, "hvac")
+
+
+def test_sops_decrypts_what_it_has_encrypted_also_after_a_rotation(site, reader, shop):
+    assert reader.play(CLIENTS, "SOPS") == "order: seven pears\n"
     stored = (site.folder / "order.sops.yaml").read_text()
     assert "vault:v1:" in stored and "seven pears" not in stored
     shop.post("transit/keys/orders/rotate").ok()
@@ -94,32 +123,35 @@ def test_sops_decrypts_what_it_has_encrypted_also_after_a_rotation(site, shop):
     assert "permission denied" in run(stranger, "! sops decrypt order.sops.yaml").stderr
 
 
-def test_cosign_makes_a_key_signs_and_verifies(site, shop):
+def test_cosign_makes_a_key_signs_and_verifies(site, reader, shop):
     # Should cosign look for its public roots of trust, it finds a closed port.
     closed = f"http://127.0.0.1:{site.federation.ports.reserve()}"
-    assert "Verified OK" in run(shop, *snippets("cosign"), HTTPS_PROXY=closed).stderr
+    reader.run(f"export HTTPS_PROXY={closed}")
+    reader.play(CLIENTS, "cosign")
+    reader.run("unset HTTPS_PROXY")
     check = "base64 -d release.sig > release.der; openssl dgst -sha256 -verify cosign.pub -signature release.der"
     assert run(shop, f"{check} release.txt").text == "Verified OK\n"
 
 
-def test_ansible_reads_and_writes_secrets(site, shop):
-    (site.folder / "play.yaml").write_text(*snippets("Ansible"))
+def test_ansible_reads_and_writes_secrets(site, reader, shop):
+    playbook, play = snippets("Ansible")
+    (site.folder / "play.yaml").write_text(playbook)
     # Ansible takes its temporary folder from the user database, whatever HOME says.
-    play = "ansible-playbook --inventory localhost, play.yaml"
-    variables = {"ANSIBLE_REMOTE_TEMP": str(site.folder / "ansible"), "LC_ALL": "C.UTF-8"}
-    assert "changed=2" in run(shop, play, **variables).text
+    reader.run(f"export ANSIBLE_REMOTE_TEMP={site.folder / 'ansible'} LC_ALL=C.UTF-8")
+    reader.play(CLIENTS, "Ansible")
     assert (site.folder / "web-password").read_text() == "correct-horse"
     assert shop.get("secret/data/ansible/mail").data["data"] == {"password": "battery-staple"}
-    assert "changed=0" in run(shop, play, **variables).text
+    assert "changed=0" in reader.run(play)
 
 
-def test_opentofu_applies_finds_no_changes_destroys_and_applies_again(site, shop):
+def test_opentofu_applies_finds_no_changes_destroys_and_applies_again(site, reader, shop):
     plugins = ROOT / ".build/vault-programs/plugins"
     source = next(plugins.glob("*/hashicorp/vault")).relative_to(plugins)
-    (site.folder / "main.tf").write_text(substituted(*snippets("OpenTofu and Terraform"), {"hashicorp/vault": source}))
+    configuration, _ = snippets("OpenTofu and Terraform")
+    (site.folder / "main.tf").write_text(substituted(configuration, {"hashicorp/vault": source}))
     assert "initialized" in run(shop, f"tofu init -plugin-dir={plugins} -no-color").text
+    reader.play(CLIENTS, "OpenTofu and Terraform")
     for command, outcome, status in [
-        ("apply -auto-approve", "3 added", 200),
         ("plan -detailed-exitcode", "No changes", 200),
         ("destroy -auto-approve", "3 destroyed", 404),
         ("apply -auto-approve", "3 added", 200),
@@ -194,9 +226,9 @@ class MariaDB:
         return any(text.encode() in file.read_bytes() for file in self.data.rglob("*") if file.is_file())
 
 
-def test_mariadb_starts_and_reads_its_encrypted_tables_after_the_loss_of_a_region(site, shop):
-    prepare, settings, create_table = snippets("MariaDB")
-    run(shop, prepare)
+def test_mariadb_starts_and_reads_its_encrypted_tables_after_the_loss_of_a_region(site, reader, shop):
+    _, settings, create_table = snippets("MariaDB")
+    reader.play(CLIENTS, "MariaDB")
     token = shop.user("mariadb", ["readSecret"]).token
     database = MariaDB(site, substituted(settings, {PROXY_IN_GUIDE: shop.url, "TOKEN": token}))
     with supervised(database.server):
