@@ -14,6 +14,7 @@ from local_federation import ROOT
 # Shown text that matches one of these stands for any text that matches the same one.
 VARYING = (
     r"\d{4}-\d\d-\d\d(?:[T ]\d\d:\d\d(?::\d\d(?:\.\d+)?)?Z?)?",
+    r"\b\d{8}T\d{9}Z\b",
     r"\b[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}\b",
     r"\b(?:[0-9a-f]{8,}|\d{4,})\b",
     r"\b\d+(?:\.\d+)? ?(?:ms|s)\b",

@@ -4,14 +4,20 @@ import os
 import re
 
 import pytest
+from page_blocks import steps
 
 from local_federation import ROOT
 
 DOCS = ROOT / "docs"
 PAGES = sorted(DOCS.glob("*/*.md"))
-TOP_PAGES = sorted(ROOT.glob("*.md"))
+INDEX = DOCS / "README.md"
+TOP_PAGES = [*sorted(ROOT.glob("*.md")), INDEX]
+CONTRIBUTING = ROOT / "CONTRIBUTING.md"
+FOR_CONTRIBUTORS = [
+    DOCS / f"design/{name}.md" for name in ("chaos", "compatibility", "modules", "simulation", "testing")
+]
 # Earlier READMEs, packages and error messages name these paths.
-REDIRECTS = sorted(DOCS.glob("*.md"))
+REDIRECTS = sorted(set(DOCS.glob("*.md")) - {INDEX})
 NAMED_BY_RELEASES = [
     *("algorithms", "approvals", "architecture", "audit", "chaos", "clients", "command-line", "compliance", "formats"),
     *("identities", "kubernetes", "lifecycle", "limits", "operating", "performance", "policies", "promises", "raft"),
@@ -48,13 +54,36 @@ def test_every_link_leads_to_a_page_and_a_heading():
     assert broken == []
 
 
-def test_the_readme_lists_every_page():
-    listed = {target for target, _ in links(ROOT / "README.md")}
+def targets(page):
+    return {target for target, _ in links(page)}
+
+
+def test_the_index_lists_every_page_for_users():
     assert PAGES
-    assert [page for page in PAGES if page not in listed] == []
+    assert set(PAGES) - targets(INDEX) == set(FOR_CONTRIBUTORS)
+
+
+def test_only_contributors_are_led_to_their_pages():
+    assert set(FOR_CONTRIBUTORS) <= targets(CONTRIBUTING)
+    for_users = set(PAGES + TOP_PAGES) - {CONTRIBUTING, *FOR_CONTRIBUTORS}
+    assert [page for page in for_users if targets(page) & set(FOR_CONTRIBUTORS)] == []
+
+
+def test_every_guide_shows_output():
+    guides = [f"guides/{page.name}" for page in PAGES if page.parent.name == "guides"]
+    assert guides
+    assert [guide for guide in guides if not any(step.shown for step in steps(guide))] == []
+
+
+def test_the_list_of_modules_has_exactly_those_of_each_folder():
+    sections = re.findall(r"^## (\w+)\n(.*?)(?=^## )", prose(DOCS / "design/modules.md"), re.MULTILINE | re.DOTALL)
+    first_cells = {name: " ".join(re.findall(r"^\| (`.*?) \|", text, re.MULTILINE)) for name, text in sections}
+    for folder in (ROOT / "Sources").iterdir():
+        assert set(re.findall(r"`([\w-]+)`", first_cells[folder.name])) == {module.name for module in folder.iterdir()}
 
 
 def test_the_paths_that_releases_named_lead_to_their_pages():
+    assert [page.stem for page in REDIRECTS] == NAMED_BY_RELEASES
     for name in NAMED_BY_RELEASES:
         [(target, _)] = links(DOCS / f"{name}.md")
         assert target in PAGES

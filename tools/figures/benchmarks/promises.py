@@ -11,7 +11,6 @@ _GAPS = "Write gap {writesBack}, crypto gap {cryptoGap}."
 _LATER_GAPS = "write gap {writesBack}, crypto gap {cryptoGap}."
 # A scenario with a violation yields no figures, so these words are true whenever they are written.
 _SOUND = "No violation. Write gap {writesBack}."
-_PROXY = "chaos.md#calls-through-a-proxy"
 
 # The statements of each cell, by the name of its passage.
 Cells = Mapping[str, Sequence[Statement]]
@@ -54,12 +53,10 @@ _REGIONS: Cells = {
     ],
     "r3-cloud": [Statement(f"{_GAPS} {{failed}}", "cloud-loss")],
     "r3-proxy": [
-        Statement(f"In [`proxy-region-loss`]({_PROXY}), no call failed,", "proxy-region-loss"),
+        Statement("In `proxy-region-loss`, no call failed,", "proxy-region-loss"),
         Statement("and there were as many keys as calls. Write gap {writesBack}.", "proxy-region-loss"),
     ],
-    "r3-secrets": [
-        Statement(f"In [`proxy-secrets`]({_PROXY}), there was no violation. Write gap {{writesBack}}.", "proxy-secrets")
-    ],
+    "r3-secrets": [Statement("In `proxy-secrets`, there was no violation. Write gap {writesBack}.", "proxy-secrets")],
     "r4": [
         Statement("Write gap {writesBack},", f"{_PARTITIONS} clock-partition"),
         Statement("or {writesBack} in `majority-loss`, which includes time without any majority.", "majority-loss"),
