@@ -1,5 +1,5 @@
-# Prometheus alert rules for nodes that are scraped as the job `claviger`. The runbook is docs/guides/operating.md,
-# and docs/guides/health.md explains the metric claviger_health.
+# Prometheus alert rules for nodes that are scraped as the job `claviger`. The guide is docs/guides/monitoring.md,
+# and docs/reference/health.md explains the metric claviger_health.
 groups:
   - name: claviger
     rules:
