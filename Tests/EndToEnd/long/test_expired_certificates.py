@@ -1,13 +1,14 @@
-"""Plays what docs/guides/identities.md says about expired certificates."""
+"""Plays docs/guides/expired-certificates.md."""
 
-import re
 import shutil
 
 from disasters import CENTRAL, KEY, NORTH, WEST, create_key, insist
-from recovery_pages import commands, play
+from page_reader import Reader
 
 from local_federation import wait_for
-from local_federation.federation import TRUST_DOMAIN
+
+PAGE = "guides/expired-certificates.md"
+SYMPTOM = "Recover from expired certificates"
 
 
 def expire(federation, identity, authority):
@@ -20,26 +21,20 @@ def expire(federation, identity, authority):
 
 
 def stop_and_expire(federation):
-    """Returns the directory of the authority, and those of all identities."""
     federation.kill(WEST, CENTRAL, NORTH)
     authority = federation.directory / "ca"
     identities = [file.parent for file in federation.directory.rglob("cert.pem") if file.parent != authority]
     for identity in identities:
         expire(federation, identity, authority)
     wait_for("the certificates have expired", lambda: "expired" in federation.claviger("doctor", check=False).text)
-    return authority, identities
 
 
 def test_expired_certificates_are_renewed(federation):
     ciphertext = create_key(federation)
-    authority, identities = stop_and_expire(federation)
+    stop_and_expire(federation)
 
-    play(
-        federation,
-        commands("identities", "Expired certificates"),
-        AUTHORITY=authority,
-        IDENTITIES=" ".join(map(str, identities)),
-    )
+    with Reader(federation) as reader:
+        reader.play(PAGE, SYMPTOM, "Renew with the key of the CA")
 
     federation.start(WEST, CENTRAL, NORTH)
     assert insist(federation, "decrypt", stdin=ciphertext).stdout == KEY.encode()
@@ -47,20 +42,11 @@ def test_expired_certificates_are_renewed(federation):
 
 def test_expired_certificates_are_replaced_by_those_of_a_new_authority(federation):
     ciphertext = create_key(federation)
-    authority, identities = stop_and_expire(federation)
-    shutil.rmtree(authority)
-    federation.claviger("ca", "init", "--dir", str(authority), "--trust-domain", TRUST_DOMAIN)
+    stop_and_expire(federation)
+    shutil.rmtree(federation.directory / "ca")
 
-    for identity in identities:
-        names = federation.run("openssl", "x509", "-in", str(identity / "cert.pem"), "-noout", "-ext", "subjectAltName")
-        (name,) = re.findall(r"spiffe://[^\s,]+", names.text)
-        play(
-            federation,
-            commands("identities", "Without the authority"),
-            AUTHORITY=authority,
-            IDENTITY=identity,
-            NAME=name,
-        )
+    with Reader(federation) as reader:
+        reader.play(PAGE, SYMPTOM, "If the CA has expired or is lost")
 
     federation.start(WEST, CENTRAL, NORTH)
     assert insist(federation, "decrypt", stdin=ciphertext).stdout == KEY.encode()
