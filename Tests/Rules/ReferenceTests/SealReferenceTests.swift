@@ -1,7 +1,7 @@
 import Sealing
 import Testing
 
-@Suite("docs/guides/seals.md")
+@Suite("docs/reference/seals.md")
 struct SealReferenceTests {
     private static func refusal(of text: String) -> String? {
         do {
@@ -14,7 +14,7 @@ struct SealReferenceTests {
 
     @Test("The page's example is valid, and its table has every key")
     func keys() throws {
-        let page = try ReferencePage("guides/seals.md")
+        let page = try ReferencePage("reference/seals.md")
         let example = try #require(page.examples.first).text
         #expect(Self.refusal(of: example) == nil)
         let known = KeyProbe.keys(in: example, refusal: Self.refusal).compactMap { $0.split(separator: ".").last }
@@ -24,7 +24,7 @@ struct SealReferenceTests {
 
     @Test("The example of key services is valid, and its page has exactly their fields")
     func keyServices() throws {
-        let page = try ReferencePage("guides/key-services.md")
+        let page = try ReferencePage("reference/key-services.md")
         let example = try #require(page.examples.first).text
         #expect(Self.refusal(of: example) == nil)
         let paths = KeyProbe.keys(in: example, refusal: Self.refusal).map { $0.split(separator: ".") }
