@@ -267,13 +267,13 @@ struct DrillTests {
     }
 }
 
-/// What docs/guides/drills.md says of drills.
+/// What docs/reference/drills.md says of drills.
 private enum DrillPage {
     /// The policy that allows the command to use its key.
     static func policy() throws -> String {
         let blocks = try text().components(separatedBy: "```")
         guard let block = blocks.first(where: { $0.hasPrefix("yaml\n") && $0.contains("id: drill") }) else {
-            throw TestFailure("docs/guides/drills.md has no policy for drills")
+            throw TestFailure("docs/reference/drills.md has no policy for drills")
         }
         return String(block.dropFirst("yaml\n".count))
     }
@@ -284,6 +284,6 @@ private enum DrillPage {
     }
 
     private static func text() throws -> String {
-        try TextFile.read("\(Programs.root)/docs/guides/drills.md", limit: 1 << 20)
+        try TextFile.read("\(Programs.root)/docs/reference/drills.md", limit: 1 << 20)
     }
 }
