@@ -723,7 +723,7 @@ let package = Package(
             name: "ReferenceTests",
             dependencies: [
                 "Files", "KeyModel", "YAMLGuard", "Topology", "Sealing", "KubernetesKMS", "TestSupport",
-                "PolicyText", "DatabaseServing",
+                "PolicyText", "DatabaseServing", "Compliance",
             ]),
         .testTarget(name: "TidyTests", dependencies: ["TestSupport"]),
     ],

@@ -1,5 +1,5 @@
 # Prometheus alert rules for claviger-database, scraped as the job `claviger-database`.
-# docs/guides/databases.md explains what applications see in each case.
+# docs/reference/databases.md explains what applications see in each case.
 groups:
   - name: claviger-database
     rules:

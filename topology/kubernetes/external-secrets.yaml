@@ -1,4 +1,4 @@
-# External Secrets copies a secret of Claviger into a Secret of Kubernetes; see docs/guides/vault-clients.md.
+# External Secrets copies a secret of Claviger into a Secret of Kubernetes; see docs/guides/secrets-in-pods.md.
 apiVersion: v1
 kind: ServiceAccount
 metadata: {name: shop, namespace: shop}

@@ -1,4 +1,4 @@
-# Vault's provider for the Secrets Store CSI driver mounts a secret of Claviger as a file; see docs/guides/vault-clients.md.
+# Vault's provider for the Secrets Store CSI driver mounts a secret of Claviger as a file; see docs/guides/secrets-in-pods.md.
 apiVersion: v1
 kind: ServiceAccount
 metadata: {name: shop, namespace: shop}

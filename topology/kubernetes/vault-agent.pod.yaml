@@ -1,4 +1,4 @@
-# A client of the Vault API with `claviger proxy` and OpenBao's Agent beside it; see docs/guides/vault-clients.md.
+# A client of the Vault API with `claviger proxy` and OpenBao's Agent beside it; see docs/guides/secrets-in-pods.md.
 # A client that logs in by itself needs only the proxy, the volume `token` and the two variables.
 apiVersion: v1
 kind: Pod
