@@ -1,14 +1,17 @@
 """Plays docs/guides/expired-certificates.md."""
 
 import shutil
+from datetime import UTC, datetime, timedelta
 
-from disasters import CENTRAL, KEY, NORTH, WEST, create_key, insist
+from cryptography import x509
+from cryptography.hazmat.primitives import hashes, serialization
+from disasters import CENTRAL, KEY, NORTH, WEST, at, create_key, insist
 from page_reader import Reader
 
 from local_federation import wait_for
 
 PAGE = "guides/expired-certificates.md"
-SYMPTOM = "Recover from expired certificates"
+SYMPTOM = "If all certificates have expired"
 
 
 def expire(federation, identity, authority):
@@ -18,6 +21,54 @@ def expire(federation, identity, authority):
     signer = ["-CA", str(authority / "ca.pem"), "-CAkey", str(authority / "ca-key.pem")]
     issued = federation.run("openssl", "x509", "-req", *signer, "-copy_extensions", "copy", "-days", "0", stdin=request)
     (identity / "cert.pem").write_bytes(issued.stdout)
+
+
+def expire_soon(identity, authority):
+    """A running node takes only a valid certificate, so this one leaves it time to do that."""
+    old = x509.load_pem_x509_certificate((identity / "cert.pem").read_bytes())
+    end = datetime.now(UTC) + timedelta(seconds=20)
+    builder = x509.CertificateBuilder(
+        old.issuer, old.subject, old.public_key(), x509.random_serial_number(), old.not_valid_before_utc, end
+    )
+    for extension in old.extensions:
+        builder = builder.add_extension(extension.value, extension.critical)
+    key = serialization.load_pem_private_key((authority / "ca-key.pem").read_bytes(), None)
+    (identity / "cert.pem").write_bytes(builder.sign(key, hashes.SHA256()).public_bytes(serialization.Encoding.PEM))
+
+
+def renew_west(federation):
+    with Reader(federation) as reader:
+        reader.replacements = {
+            "keys.example/region/eu-west/node/eu-1": f"{federation.trust_domain}/region/eu-west/node/{WEST}",
+            "/var/lib/claviger/identity": f".local/nodes/{WEST}/identity",
+            "/var/lib/claviger-signer/ca": ".local/ca",
+            "/etc/claviger/": "etc/",
+            "ssh eu-1 runuser -u claviger -- ": "",
+            "scp ": "cp ",
+            "eu-1:": "",
+        }
+        reader.run("mkdir -p etc")
+        reader.play(PAGE, "If one node's certificate has expired")
+
+
+def test_one_node_serves_again_whether_it_ran_or_was_down(federation):
+    ciphertext = create_key(federation)
+    identity, authority = federation.directory / "nodes" / WEST / "identity", federation.directory / "ca"
+    (pid,) = (str(node["pid"]) for node in federation.json("local", "status") if node["node"] == WEST)
+    decrypt = ["decrypt", *at(federation, WEST), "--timeout", "2"]
+    expire_soon(identity, authority)
+    federation.run("kill", "-HUP", pid)
+    wait_for("it has expired", lambda: "expired" in federation.claviger(*decrypt, stdin=ciphertext, check=False).stderr)
+
+    renew_west(federation)
+    federation.run("kill", "-HUP", pid)
+    assert insist(federation, *decrypt, stdin=ciphertext).stdout == KEY.encode()
+
+    federation.kill(WEST)
+    expire(federation, identity, authority)
+    renew_west(federation)
+    federation.start(WEST)
+    assert insist(federation, *decrypt, stdin=ciphertext).stdout == KEY.encode()
 
 
 def stop_and_expire(federation):

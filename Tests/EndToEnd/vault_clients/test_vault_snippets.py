@@ -3,6 +3,7 @@
 import json
 import os
 import pwd
+import textwrap
 from contextlib import contextmanager
 
 import pytest
@@ -19,6 +20,7 @@ from local_federation.commands import run_command
 
 MARIADB = ROOT / ".build/mariadb/usr"
 CLIENTS = "guides/vault-clients.md"
+GITHUB_ISSUER = "https://token.actions.githubusercontent.com"
 STOPPED = "mariadbd: Shutdown complete"
 
 pytestmark = needs_clients
@@ -96,12 +98,30 @@ def test_the_guide_to_logins_with_a_jwt(site, reader):
     with issuer_server() as issuer:
         issuer.pages["/.well-known/openid-configuration"] = {"issuer": issuer.url, "jwks_uri": f"{issuer.url}/keys"}
         issuer.pages["/keys"] = {"keys": [signer.jwk]}
-        job = {"sub": "repo:acme/shop:main", "ref": "refs/heads/main"}
+        job = {"repository": "acme/shop", "ref": "refs/heads/main", "event_name": "push"}
+        job["sub"] = "repo:acme/shop:ref:refs/heads/main"
         ann = {"email": "ann@example.org", "groups": ["security"], "amr": ["pwd", "hwk"], "acr": "phishing-resistant"}
         (site.folder / "job.jwt").write_text(signer.sign(iss=issuer.url, **job))
         (site.folder / "id-token").write_text(signer.sign(iss=issuer.url, **ann))
-        reader.replacements |= {"https://ci.example.org": issuer.url, "https://id.example.org": issuer.url}
-        reader.play("guides/jwt-logins.md")
+        reader.replacements |= {GITHUB_ISSUER: issuer.url, "https://id.example.org": issuer.url}
+        admit, sync, allow, log_in, refused, *people = steps("guides/jwt-logins.md")
+        for step in (admit, refused, sync, allow, log_in, *people):
+            reader.play_step(step, is_repeated=step is log_in)
+
+        (workflow,) = snippets("4. Read the secret in the workflow", "jwt-logins.md")
+        (site.folder / "step.sh").write_text(textwrap.dedent(workflow.partition("run: |\n")[2]))
+        runner = (
+            f'VAULT_ADDR=https://127.0.0.1:7701 CLAVIGER_CA="$(cat .local/ca/ca.pem)" RUNNER_TEMP=. GITHUB_ENV=job.env '
+            f"ACTIONS_ID_TOKEN_REQUEST_TOKEN=job ACTIONS_ID_TOKEN_REQUEST_URL='{issuer.url}/jwt?job=1' "
+            "bash -eo pipefail step.sh"
+        )
+        issuer.pages["/jwt?job=1&audience=claviger"] = {
+            "value": signer.sign(iss=issuer.url, **job | {"repository": "other/shop"})
+        }
+        assert "a claim does not match" in reader.run(f"! {runner}")
+        issuer.pages["/jwt?job=1&audience=claviger"] = {"value": signer.sign(iss=issuer.url, **job)}
+        reader.run(runner)
+        assert (site.folder / "job.env").read_text() == "DEPLOY_PASSWORD=correct horse\n"
 
 
 def test_a_path_that_claviger_lacks_is_refused(reader):

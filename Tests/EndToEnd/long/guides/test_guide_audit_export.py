@@ -14,9 +14,17 @@ def test_each_destination_gets_the_records(reader):
     tls.load_cert_chain(identity / "cert.pem", identity / "key.pem")
     https, syslog = HTTPCollector(), SyslogCollector()
 
-    with serving(https, tls) as https_address, serving(syslog, tls) as syslog_address:
+    def store(connection):
+        received = SyslogCollector()
+        received(connection)
+        syslog.messages += received.messages
+        with (reader.federation.folder / "received.log").open("ab") as file:
+            file.write(b"".join(message + b"\n" for message in received.messages))
+
+    with serving(https, tls) as https_address, serving(store, tls) as syslog_address:
+        reader.replacements["/var/log/syslog"] = "received.log"
         reader.replacements |= {"siem.example/": f"{https_address}/", "siem.example:6514": syslog_address}
-        reader.play("guides/audit-export.md", repeating=["jq -r"])
+        reader.play("guides/audit-export.md", repeating=["jq -r", "grep parcels"])
 
     assert {request.headers["authorization"] for request in https.requests} == {"Bearer token-of-the-guide"}
     assert "createKey" in {json.loads(line)["api"]["operation"] for line in https.lines}
