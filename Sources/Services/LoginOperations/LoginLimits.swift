@@ -1,6 +1,6 @@
 import KeyModel
 
-/// The limits of tokens and logins. Services enforce them, and `docs/guides/logins.md` lists them.
+/// The limits of tokens and logins. Services enforce them, and `docs/reference/logins.md` lists them.
 package enum LoginLimits {
     /// Each node counts by its own replica, so the calls that are under way can exceed these three.
     package static let tokensOfTenant = 100_000

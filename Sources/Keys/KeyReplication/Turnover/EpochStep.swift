@@ -1,7 +1,7 @@
 package import KeyModel
 
 /// What a holder does about epoch keys. It follows from the rows and the node's own store, so that any node can die
-/// between two steps. The order is in docs/guides/lifecycle.md.
+/// between two steps. The order is in docs/reference/turnover.md.
 package enum EpochStep: Hashable, Sendable {
     /// Removes a key from disk and memory.
     case wipe(EpochNumber)
