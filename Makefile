@@ -354,8 +354,8 @@ fmt: deps-lint ## format the Swift, Python, web and C files
 	$(WRITTEN) | xargs -0 swift format format --parallel --in-place
 	swift format format --in-place Package.swift
 	$(PYTHON)/bin/ruff format
-	clang-format-16 -i Sources/Protocols/CPKCS11Module/{*.c,*.h,include/*.h}
-	.build/web-lint/bin/biome check --write --linter-enabled=false Sources/Protocols/CConsoleFiles/Web
+	clang-format-16 -i Sources/Agents/CPKCS11Module/{*.c,*.h,include/*.h}
+	.build/web-lint/bin/biome check --write --linter-enabled=false Sources/Tools/CConsoleFiles/Web
 
 lint: deps-lint ## run the linters and type checkers of every language
 	$(WRITTEN) | xargs -0 swift format lint --strict --parallel

@@ -96,13 +96,13 @@ let package = Package(
         // 1: pure models, public messages, telemetry
         .target(name: "Raft", dependencies: ["Bytes"]),
         .target(name: "KeyModel", dependencies: ["Bytes", "Sovereignty", "Raft"]),
+        .target(name: "ClientMessages", dependencies: [protobuf], exclude: ["Protos"]),
         .target(
             name: "ClientAPI",
             dependencies: [
-                "Sovereignty", "Addressing", "Files", "StrictJSON", "Transport", "UnaryGRPC", nio, nioPosix, protobuf,
-                "TraceContext",
-            ],
-            exclude: ["Protos"]),
+                "Addressing", "ClientMessages", "Files", "Sovereignty", "StrictJSON", "TraceContext", "Transport",
+                "UnaryGRPC", nio, nioPosix, protobuf,
+            ]),
         .target(name: "EtcdAPI", dependencies: [protobuf], exclude: ["Protos"]),
         .target(name: "EtcdClient", dependencies: ["EtcdAPI", "Transport", "UnaryGRPC", nio, protobuf]),
         .target(name: "Telemetry", dependencies: ["TimeFormats", logging]),
@@ -373,7 +373,7 @@ let package = Package(
                 "Addressing", "Files", "Transport", "UnaryGRPC", "ClientAPI", "Telemetry", "Topology", "Identity",
                 "Authority", "Enrollment", nio, nioPosix, protobuf, x509, asn1, logging,
             ]),
-        .target(name: "HistoryMessages", dependencies: ["ClientAPI", "KeyModel"]),
+        .target(name: "HistoryMessages", dependencies: ["ClientMessages", "KeyModel"]),
         .target(
             name: "Administration",
             dependencies: [
@@ -410,7 +410,7 @@ let package = Package(
             linkerSettings: [
                 .unsafeFlags([
                     "-nostartfiles", "-static-stdlib", "-Xclang-linker",
-                    "--config=\(Context.packageDirectory)/Sources/Protocols/CPKCS11Module/link.cfg",
+                    "--config=\(Context.packageDirectory)/Sources/Agents/CPKCS11Module/link.cfg",
                 ])
             ]),
         .target(
@@ -755,14 +755,16 @@ let rooms: KeyValuePairs = [
         "SecretOperations", "ServiceCore",
         "TransitOperations", "LeaseOperations",
     ],
-    "Sources/Protocols": [
-        "Administration", "AuditExport", "BackupJobs", "CConsoleFiles", "ConsoleServer", "CPKCS11Module",
-        "PKCS11Daemon",
-        "EtcdAPI", "KubernetesRewrite", "KubernetesSetup", "KubernetesStorage",
-        "ClavigerClient", "ClientAPI", "Enrollment", "KubernetesKMS", "NodeEndpoints", "SealControl", "Signer",
-        "ClientSigning", "Serving", "AWSKMS", "FailoverProxy", "HTTPEndpoints", "HTTPFormats", "VaultAPI",
-        "VaultMigration",
-        "KMIP", "DatabaseDrivers", "DatabaseServing", "CacheSidecar", "HistoryMessages",
+    "Sources/Messages": ["ClientMessages", "Enrollment", "HistoryMessages", "HTTPFormats", "SealControl"],
+    "Sources/Clients": ["ClavigerClient", "ClientAPI", "ClientSigning"],
+    "Sources/Protocols": ["AWSKMS", "HTTPEndpoints", "KMIP", "NodeEndpoints", "Serving", "VaultAPI"],
+    "Sources/Agents": [
+        "CacheSidecar", "CPKCS11Module", "DatabaseDrivers", "DatabaseServing", "FailoverProxy", "KubernetesKMS",
+        "PKCS11Daemon", "Signer",
+    ],
+    "Sources/Tools": [
+        "Administration", "AuditExport", "BackupJobs", "CConsoleFiles", "ConsoleServer", "EtcdAPI", "KubernetesRewrite",
+        "KubernetesSetup", "KubernetesStorage", "VaultMigration",
     ],
     "Sources/Programs": ["claviger", "claviger-database", "claviger-kms-plugin", "clavigerd"],
     "Tests/Harness": ["EtcdClient", "FederationHarness", "InMemoryTables", "TestSupport"],

@@ -11,7 +11,7 @@ from grpc_calls import Answer, Method, grpc, issue_identity, methods
 from local_federation import ROOT, Federation, Server
 from local_federation.waiting import PATIENCE_SECONDS
 
-PROTOS = ROOT / "Sources/Protocols/CacheSidecar/Protos"
+PROTOS = ROOT / "Sources/Agents/CacheSidecar/Protos"
 OPERATING = ["use", "manage", "destroy", "read", "setCachePolicy"]
 
 

@@ -37,7 +37,7 @@ def methods(protos: tuple[str, ...] = PROTOS) -> dict[str, Method]:
     """Returns the methods by name. By default these are about keys, aliases, policies, grants, limits and approvals."""
     from google.protobuf.message_factory import GetMessageClass
 
-    sys.path.append(str(ROOT / "Sources/Protocols/ClientAPI/Protos"))
+    sys.path.append(str(ROOT / "Sources/Messages/ClientMessages/Protos"))
     return {
         method.name: Method(
             f"/{service.full_name}/{method.name}",

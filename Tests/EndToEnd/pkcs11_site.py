@@ -22,7 +22,7 @@ from pkcs11_host import Number, Room, Triples
 from local_federation import ROOT, Federation, Programs, Server
 from local_federation.federation import TRUST_DOMAIN
 
-SOURCES = ROOT / "Sources/Protocols/CPKCS11Module"
+SOURCES = ROOT / "Sources/Agents/CPKCS11Module"
 LIBRARY = "libclaviger-pkcs11.so"
 PIN = "pin-canary-4711"
 EVERYTHING = ("use", "read", "manage", "destroy")

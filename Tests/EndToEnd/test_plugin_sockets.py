@@ -76,7 +76,7 @@ class Site:
         wait_for(f"{name} is {state}", lambda: metric(self.metrics, "health", socket=name, state=state) == 1)
 
     def call(self, name: str, method: str, **fields: object) -> Any:
-        sys.path.append(str(ROOT / "Sources/Protocols/KubernetesKMS/Protos"))
+        sys.path.append(str(ROOT / "Sources/Agents/KubernetesKMS/Protos"))
         messages, services = grpc.protos_and_services("kmsv2.proto")
         with grpc.insecure_channel(f"unix://{self.path(name)}") as channel:
             request = getattr(messages, f"{method}Request")(**fields)

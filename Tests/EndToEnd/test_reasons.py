@@ -78,7 +78,7 @@ def test_the_sidecar_passes_the_reason_on(shared_federation, tenant):
 
 def test_the_plugin_passes_the_reason_on(shared_federation, key):
     plugin = shared_federation.start_plugin(key)
-    sys.path.append(str(ROOT / "Sources/Protocols/KubernetesKMS/Protos"))
+    sys.path.append(str(ROOT / "Sources/Agents/KubernetesKMS/Protos"))
     messages, services = grpc.protos_and_services("kmsv2.proto")
     with grpc.insecure_channel(f"unix://{plugin.socket}") as channel:
         stub = services.KeyManagementServiceStub(channel)

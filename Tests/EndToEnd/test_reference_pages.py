@@ -227,7 +227,7 @@ def test_the_errors_page_has_exactly_the_statuses_of_the_plugin():
 def services() -> dict[str, set[str]]:
     """The methods of the public .proto files, by the full name of their service."""
     methods = {}
-    for path in (ROOT / "Sources/Protocols").rglob("*.proto"):
+    for path in (ROOT / "Sources").rglob("*.proto"):
         text = path.read_text(encoding="utf-8")
         (package,) = re.findall(r"^package ([\w.]+);", text, re.MULTILINE)
         for service, body in re.findall(r"^service (\w+) \{\n(.*?)^\}", text, re.MULTILINE | re.DOTALL):

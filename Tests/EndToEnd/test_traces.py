@@ -72,7 +72,7 @@ def test_a_malformed_or_repeated_header_is_ignored(shared_federation, tenant, tr
 def test_the_plugin_logs_the_trace_and_passes_it_on(shared_federation, tenant, trace):
     shared_federation.claviger("key", "create", f"{tenant}/kubernetes")
     plugin = shared_federation.start_plugin(f"{tenant}/kubernetes")
-    sys.path.append(str(ROOT / "Sources/Protocols/KubernetesKMS/Protos"))
+    sys.path.append(str(ROOT / "Sources/Agents/KubernetesKMS/Protos"))
     messages, services = grpc.protos_and_services("kmsv2.proto")
 
     with grpc.insecure_channel(f"unix:{plugin.socket}") as channel:

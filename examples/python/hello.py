@@ -5,7 +5,7 @@ from pathlib import Path
 
 import grpc
 
-sys.path.append("Sources/Protocols/ClientAPI/Protos")
+sys.path.append("Sources/Messages/ClientMessages/Protos")
 messages, services = grpc.protos_and_services("key_service.proto")
 ca, key, cert = (Path(f".local/identities/shop/{name}.pem").read_bytes() for name in ("ca", "key", "cert"))
 credentials = grpc.ssl_channel_credentials(ca, key, cert)

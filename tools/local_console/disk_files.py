@@ -7,7 +7,7 @@ from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
 from local_federation import ROOT
 
-WEB = ROOT / "Sources/Protocols/CConsoleFiles/Web"
+WEB = ROOT / "Sources/Tools/CConsoleFiles/Web"
 TYPES = {".html": "text/html", ".css": "text/css", ".js": "text/javascript", ".svg": "image/svg+xml"}
 
 

@@ -10,7 +10,7 @@ from google.protobuf.message_factory import GetMessageClass
 
 from local_federation import ROOT, RunError
 
-DESCRIPTOR_SET = ROOT / "Sources/Protocols/ClientAPI/Protos/claviger.protoset"
+DESCRIPTOR_SET = ROOT / "Sources/Messages/ClientMessages/Protos/claviger.protoset"
 
 Fields = dict[str, Any]
 

@@ -283,7 +283,7 @@ def test_a_partial_restore_names_the_aliases_that_need_attention(federation: Fed
 
 
 def call_plugin(plugin: Plugin, method: str, **fields: Any) -> Any:
-    sys.path.append(str(ROOT / "Sources/Protocols/KubernetesKMS/Protos"))
+    sys.path.append(str(ROOT / "Sources/Agents/KubernetesKMS/Protos"))
     messages, services = grpc.protos_and_services("kmsv2.proto")
     with grpc.insecure_channel(f"unix:{plugin.socket}") as channel:
         call = getattr(services.KeyManagementServiceStub(channel), method)

@@ -45,5 +45,5 @@ def test_the_example_decrypts_and_every_service_compiles(module_federation: Fede
     assert "[permissionDenied]" in run(f"cd hello; go run . {options} -key eu/other/hello", check=False).stderr
 
     # Names that differ for protobuf can be equal in Go, and all services share one package.
-    protos = " ".join(file.name for file in (ROOT / "Sources/Protocols/ClientAPI/Protos").glob("*.proto"))
+    protos = " ".join(file.name for file in (ROOT / "Sources/Messages/ClientMessages/Protos").glob("*.proto"))
     run(f"cd hello; protoc --descriptor_set_in=claviger.protoset --go_out=. --go-grpc_out=. {protos}; go vet ./...")

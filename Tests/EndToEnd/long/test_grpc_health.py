@@ -7,7 +7,7 @@ from raw_grpc import HEALTH, NOT_SERVING, SERVING, Connection, proto_field
 
 from local_federation import ROOT, Federation, wait_for
 
-PROTOS = ROOT / "Sources/Protocols/ClientAPI/Protos"
+PROTOS = ROOT / "Sources/Messages/ClientMessages/Protos"
 
 
 def health(federation: Federation, node: str, service: str = "") -> bytes:

@@ -69,7 +69,7 @@ class Site(VaultSite):
             return connection.call(method, "", request)
 
     def plugin_call(self, method, **request):
-        sys.path.append(str(ROOT / "Sources/Protocols/KubernetesKMS/Protos"))
+        sys.path.append(str(ROOT / "Sources/Agents/KubernetesKMS/Protos"))
         messages, services = grpc.protos_and_services("kmsv2.proto")
         with grpc.insecure_channel(f"unix:{self.plugin.socket}") as channel:
             send = getattr(services.KeyManagementServiceStub(channel), method)

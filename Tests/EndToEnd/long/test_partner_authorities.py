@@ -19,7 +19,7 @@ from partner_site import SHOP_NODES, PartnerSite
 from local_federation import ROOT, Federation, wait_for
 
 NODE = SHOP_NODES[0]
-ALL_PROTOS = tuple(sorted(file.name for file in (ROOT / "Sources/Protocols/ClientAPI/Protos").glob("*.proto")))
+ALL_PROTOS = tuple(sorted(file.name for file in (ROOT / "Sources/Messages/ClientMessages/Protos").glob("*.proto")))
 OPEN_METHODS = {
     *("Check", "Describe", "Pull", "DescribeKey", "DescribeTransitKey", "GetAutoRotation", "GetCachePolicy"),
     *("Encrypt", "Decrypt", "EncryptBatch", "DecryptBatch", "ReEncrypt", "GenerateDataKey", "GenerateDataKeyPair"),

@@ -398,7 +398,7 @@ def test_pkcs11(site, tmp_path):
 
 def test_kubernetes(tenant):
     site = tenant.site
-    sys.path.append(str(ROOT / "Sources/Protocols/KubernetesKMS/Protos"))
+    sys.path.append(str(ROOT / "Sources/Agents/KubernetesKMS/Protos"))
     messages, services = grpc.protos_and_services("kmsv2.proto")
     elsewhere = f"{Tenant(site).scope}/kubernetes"
     own = f"{tenant.scope}/kubernetes"

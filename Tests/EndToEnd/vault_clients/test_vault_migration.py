@@ -215,7 +215,7 @@ def test_the_steps_of_the_guide_only_read_at_the_source_and_need_no_further_righ
 
 
 def test_the_reference_explains_every_reason():
-    declarations = (ROOT / "Sources/Protocols/VaultMigration/Report/Reason.swift").read_text()
+    declarations = (ROOT / "Sources/Tools/VaultMigration/Report/Reason.swift").read_text()
     names = re.findall(r"\w+", " ".join(re.findall(r"^    case (.*)", declarations, re.MULTILINE)))
     reference = (ROOT / "docs/reference/vault-migration.md").read_text()
     assert names and [name for name in names if f"`{name}`" not in reference] == []

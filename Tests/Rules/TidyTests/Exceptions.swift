@@ -21,10 +21,10 @@ struct Exception: Sendable {
             rule: .fileSize, path: "Sources/Keys/KeyModel/Refusals/Refusal+Reason.swift", text: "enum Reason",
             reason: "the file has only the cases of one enum, which Swift cannot split"),
         Exception(
-            rule: .messages, path: "Sources/Protocols/KubernetesStorage/Live/EtcdConnection.swift",
+            rule: .messages, path: "Sources/Tools/KubernetesStorage/Live/EtcdConnection.swift",
             text: "status.message.contains(", reason: "etcd tells these errors apart only in words"),
         Exception(
-            rule: .messages, path: "Sources/Protocols/KubernetesRewrite/Rewriting/ResourceRewriter.swift",
+            rule: .messages, path: "Sources/Tools/KubernetesRewrite/Rewriting/ResourceRewriter.swift",
             text: "cannot patch resource", reason: "the API server tells a missing right from a webhook only in words"),
     ]
 

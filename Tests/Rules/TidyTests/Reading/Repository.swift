@@ -26,7 +26,8 @@ enum Repository {
     /// The rooms, lowest first: what a module imports stands in its own room or in one before it.
     static let rooms = [
         "Sources/Support", "Sources/Federation", "Sources/Consensus", "Sources/Keys", "Sources/Services",
-        "Sources/Protocols", "Sources/Programs", "Tests/Harness", "Tests/Proof",
+        "Sources/Messages", "Sources/Clients", "Sources/Protocols", "Sources/Agents", "Sources/Tools",
+        "Sources/Programs", "Tests/Harness", "Tests/Proof",
     ]
 
     /// The folders that hold only tests or their data, so that no module imports from them.
@@ -45,6 +46,22 @@ enum Repository {
 
     /// What the manifest says that each target depends on.
     static let dependencies = ImportRule.dependencies(inManifest: (try? text("Package.swift")) ?? "")
+
+    /// The modules of this project that `module` needs, directly or through others.
+    static func linked(by module: String) -> Set<String> {
+        var linked: Set<String> = []
+        var waiting = [module]
+        while let next = waiting.popLast() {
+            let ours = dependencies[next, default: []].filter { modules[$0] != nil }
+            waiting += ours.subtracting(linked)
+            linked.formUnion(ours)
+        }
+        return linked
+    }
+
+    static func modules(in rooms: String...) -> Set<String> {
+        Set(modules.filter { rooms.contains($0.value) }.keys)
+    }
 
     /// Modules that are functions of their inputs: the same input gives the same output on every replica, for ever.
     static let pure: Set<String> = ["Raft", "KeyModel"]

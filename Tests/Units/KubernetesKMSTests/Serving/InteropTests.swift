@@ -11,7 +11,7 @@ import Testing
     func `grpcio with messages from the published interface gets every answer it expects`() async throws {
         let test = try await TestPlugin()
         let client = "\(SourceTree.root)/Tests/Units/KubernetesKMSTests/interop/client.py"
-        let proto = "\(SourceTree.root)/Sources/Protocols/KubernetesKMS/Protos/kmsv2.proto"
+        let proto = "\(SourceTree.root)/Sources/Agents/KubernetesKMS/Protos/kmsv2.proto"
         let arguments = [client, test.path, proto]
         let result = try await blocking { try runProgram(Self.python ?? "", arguments) }
         #expect(result.code == 0, "\(result.text)")

@@ -1,4 +1,4 @@
-package import ClientAPI
+package import ClientMessages
 import FoundationEssentials
 package import KeyModel
 
