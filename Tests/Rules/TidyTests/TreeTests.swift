@@ -27,6 +27,24 @@ struct TreeTests {
         }
     }
 
+    @Test("has services and protocols in the node, and nowhere else") func insideOfNode() {
+        let inside = Repository.modules(in: "Sources/Services", "Sources/Protocols")
+        #expect(inside.count > 10)
+        #expect(inside.subtracting(Repository.linked(by: "clavigerd")) == [])
+
+        let outside = Repository.modules(
+            in: "Sources/Messages", "Sources/Clients", "Sources/Agents", "Sources/Tools", "Sources/Programs")
+        for module in outside.subtracting(["clavigerd"]) {
+            #expect(Repository.linked(by: module).intersection(inside) == [], "\(module) does not run in a node")
+        }
+    }
+
+    @Test("has no agent and no tool in the node") func outsideOfNode() {
+        let outside = Repository.modules(in: "Sources/Agents", "Sources/Tools")
+        #expect(outside.count > 10)
+        #expect(Repository.linked(by: "clavigerd").intersection(outside) == [])
+    }
+
     @Test("has a rule in the Makefile for every target that is named") func makefile() throws {
         let lines = try Repository.text("Makefile").split(separator: "\n")
         let targets = lines.filter { $0.hasPrefix(".PHONY:") }.flatMap { $0.split(separator: " ").dropFirst() }
