@@ -51,146 +51,144 @@ let package = Package(
         .package(url: "https://github.com/HdrHistogram/hdrhistogram-swift.git", from: "0.2.0"),
     ],
     targets: [
-        // 0: C libraries, bytes, rules for names and places, hosts and ports, TLS, the gRPC and HTTP layers
-        .systemLibrary(name: "CRocksDB", pkgConfig: "rocksdb", providers: [.apt(["librocksdb-dev"])]),
-        .systemLibrary(name: "COpenSSL", pkgConfig: "libcrypto", providers: [.apt(["libssl-dev"])]),
-        .systemLibrary(name: "CYAML", providers: [.apt(["libyaml-dev"])]),
-        .systemLibrary(name: "CPKCS11", providers: [.apt(["libp11-kit-dev"])]),
-        .systemLibrary(name: "CGFShare", providers: [.apt(["libgfshare-dev"])]),
-        .systemLibrary(name: "CSQLite", providers: [.apt(["libsqlite3-dev"])]),
-        .systemLibrary(name: "CPostgreSQL", pkgConfig: "libpq", providers: [.apt(["libpq-dev"])]),
+        // MARK: Sources/Support
+
+        .target(name: "Addressing"),
+        .target(name: "Bytes"),
         .systemLibrary(name: "CMariaDB", pkgConfig: "libmariadb", providers: [.apt(["libmariadb-dev"])]),
         .target(name: "CPlatform"),
+        .systemLibrary(name: "CPostgreSQL", pkgConfig: "libpq", providers: [.apt(["libpq-dev"])]),
+        .systemLibrary(name: "CSQLite", providers: [.apt(["libsqlite3-dev"])]),
         .target(name: "CTLSChains", dependencies: [nioSSL]),
-        .target(name: "CCrashDisk", dependencies: ["CRocksDB"]),
-        .target(name: "CFuzzer"),
-        .target(name: "CChaos"),
-        .target(name: "CFaultPage"),
-        // Without start files and a runtime of its own: it is loaded into programs that have theirs, or need none.
-        .target(
-            name: "CFaults", dependencies: ["CFaultPage"],
-            linkerSettings: [.unsafeFlags(["-nostartfiles", "-static-stdlib"])]),
-        .target(name: "Bytes"),
-        .target(name: "Sovereignty"),
-        .target(name: "Addressing"),
+        .systemLibrary(name: "CYAML", providers: [.apt(["libyaml-dev"])]),
         .target(name: "Files"),
-        .target(name: "TimeFormats"),
-        .target(name: "TTLV"),
-        .target(name: "TraceContext", dependencies: ["Bytes"]),
-        .target(name: "StrictJSON", dependencies: ["Bytes"]),
-        .target(name: "RequestSigning", dependencies: ["Bytes", "TimeFormats", crypto]),
         .target(name: "HTTPClient", dependencies: ["Addressing", "Transport", nio, nioHTTP1, nioPosix, nioSSL]),
-        .target(name: "KMIPClient", dependencies: ["Addressing", "TTLV", "Transport", nio, nioPosix, nioSSL]),
-        .target(name: "SQLite", dependencies: ["CSQLite"]),
-        .target(
-            name: "Transport", dependencies: ["Addressing", "Files", "TimeFormats", nio, nioPosix, nioSSL, nioTLS]),
-        .target(name: "HTTPServer", dependencies: ["Addressing", "Transport", nio, nioHTTP1, deque, "TraceContext"]),
+        .target(name: "HTTPServer", dependencies: ["Addressing", "TraceContext", "Transport", deque, nio, nioHTTP1]),
+        .target(name: "KMIPClient", dependencies: ["Addressing", "Transport", "TTLV", nio, nioPosix, nioSSL]),
         .target(name: "MetricsPort", dependencies: ["Addressing", "HTTPServer", nio, nioHTTP1]),
-        .target(
-            name: "UnaryGRPC",
-            dependencies: [
-                "Bytes", "Addressing", "Transport", nio, nioPosix, nioHTTP2, nioHPACK, nioSSL, nioTLS, deque,
-                "TraceContext",
-            ]),
-
-        // 1: pure models, public messages, telemetry
-        .target(name: "Raft", dependencies: ["Bytes"]),
-        .target(name: "KeyModel", dependencies: ["Bytes", "Sovereignty", "Raft"]),
-        .target(name: "ClientMessages", dependencies: [protobuf], exclude: ["Protos"]),
-        .target(
-            name: "ClientAPI",
-            dependencies: [
-                "Addressing", "ClientMessages", "Files", "Sovereignty", "StrictJSON", "TraceContext", "Transport",
-                "UnaryGRPC", nio, nioPosix, protobuf,
-            ]),
-        .target(name: "EtcdAPI", dependencies: [protobuf], exclude: ["Protos"]),
-        .target(name: "EtcdClient", dependencies: ["EtcdAPI", "Transport", "UnaryGRPC", nio, protobuf]),
-        .target(name: "Telemetry", dependencies: ["TimeFormats", logging]),
-        // The archive, since machines that run programs need not have the library.
-        .target(name: "YAMLGuard", dependencies: ["CYAML"], linkerSettings: [.linkedLibrary(":libyaml.a")]),
         .target(
             name: "ObjectStorage",
             dependencies: [
                 "Files", "HTTPClient", "RequestSigning", crypto, nio, nioHTTP1, nioPosix, nioSSL,
             ]),
         .target(name: "ProgramSupport", dependencies: ["StrictJSON", "TimeFormats", arguments]),
+        .target(name: "RequestSigning", dependencies: ["Bytes", "TimeFormats", crypto]),
+        .target(name: "SQLite", dependencies: ["CSQLite"]),
+        .target(name: "StrictJSON", dependencies: ["Bytes"]),
+        .target(name: "Telemetry", dependencies: ["TimeFormats", logging]),
+        .target(name: "TimeFormats"),
+        .target(name: "TraceContext", dependencies: ["Bytes"]),
+        .target(
+            name: "Transport", dependencies: ["Addressing", "Files", "TimeFormats", nio, nioPosix, nioSSL, nioTLS]),
+        .target(name: "TTLV"),
+        .target(
+            name: "UnaryGRPC",
+            dependencies: [
+                "Addressing", "Bytes", "TraceContext", "Transport", deque, nio, nioHPACK, nioHTTP2, nioPosix, nioSSL,
+                nioTLS,
+            ]),
+        // The archive, since machines that run programs need not have the library.
+        .target(name: "YAMLGuard", dependencies: ["CYAML"], linkerSettings: [.linkedLibrary(":libyaml.a")]),
 
-        // 2: formats, cryptography, audit, the federation as files
+        // MARK: Sources/Federation
+
+        .target(name: "Authority", dependencies: ["Bytes", "Files", "Identity", "Topology", asn1, crypto, x509]),
+        .target(
+            name: "Identity",
+            dependencies: ["Bytes", "Files", "Sovereignty", "TimeFormats", "Topology", asn1, crypto, x509]),
+        .target(
+            name: "LocalDeployment",
+            dependencies: ["Addressing", "Authority", "Bytes", "Files", "Identity", "Sovereignty", "Topology"]),
+        .target(name: "Sovereignty"),
+        .target(
+            name: "Topology",
+            dependencies: ["Addressing", "Bytes", "Files", "Sovereignty", "TimeFormats", "YAMLGuard", crypto]),
+        .target(name: "Verification", dependencies: ["Bytes", "Files", "Sovereignty", "Topology"]),
+
+        // MARK: Sources/Consensus
+
+        .target(name: "Cluster", dependencies: ["Bytes", "CPlatform", "Peering", "Raft", "Storage", "Wire"]),
+        .systemLibrary(name: "CRocksDB", pkgConfig: "rocksdb", providers: [.apt(["librocksdb-dev"])]),
+        .target(
+            name: "Peering",
+            dependencies: [
+                "Addressing", "Raft", "Telemetry", "Transport", "Wire", logging, nio, nioPosix, nioSSL, nioTLS,
+            ]),
+        .target(name: "Raft", dependencies: ["Bytes"]),
+        .target(name: "Storage", dependencies: ["Bytes", "CPlatform", "CRocksDB", "Raft", "Telemetry", crypto]),
         .target(name: "Wire", dependencies: ["Raft", protobuf], exclude: ["Protos"]),
-        .target(name: "KeyCrypto", dependencies: ["COpenSSL", "CPlatform", "Bytes", "Sovereignty", crypto]),
-        .target(name: "KeyFormats", dependencies: ["Bytes", "Files", "KeyCrypto", asn1]),
-        .target(name: "DatabasePasswords", dependencies: ["Bytes", "COpenSSL", crypto]),
-        .target(name: "StreamEncryption", dependencies: ["Bytes", "Files", crypto]),
-        .target(name: "DataKeyCaching"),
-        .target(name: "RecoveryPlanning", dependencies: ["KeyModel"]),
+
+        // MARK: Sources/Keys
+
+        .target(name: "Audit", dependencies: ["AuditFormats", "Bytes", "CPlatform", "SQLite", "Telemetry", crypto]),
         .target(
             name: "AuditFormats",
             dependencies: [
-                "Addressing", "Bytes", "Files", "KeyCrypto", "KeyModel", "Sovereignty", "Telemetry", "YAMLGuard",
-                crypto, "TraceContext", "TimeFormats",
+                "Addressing", "Bytes", "Files", "KeyCrypto", "KeyModel", "Sovereignty", "Telemetry", "TimeFormats",
+                "TraceContext", "YAMLGuard", crypto,
             ]),
         .target(
             name: "Backup",
             dependencies: [
-                "KeyModel",
-                "Bytes", "CGFShare", "COpenSSL", "Files", "KeyCrypto", "Sovereignty", "TimeFormats", crypto,
+                "Bytes", "CGFShare", "COpenSSL", "Files", "KeyCrypto", "KeyModel", "Sovereignty", "TimeFormats", crypto,
             ],
             linkerSettings: [.linkedLibrary(":libgfshare.a")]),
+        .systemLibrary(name: "CGFShare", providers: [.apt(["libgfshare-dev"])]),
         .target(
             name: "Compliance",
             dependencies: ["Bytes", "KeyCrypto", "KeyModel", "Sovereignty", "TimeFormats", "YAMLGuard"]),
-        .target(name: "PolicyText", dependencies: ["KeyModel", "Sovereignty", "YAMLGuard"]),
-        .target(
-            name: "Audit", dependencies: ["CPlatform", "Bytes", "Telemetry", "AuditFormats", "SQLite", crypto]),
-        .target(
-            name: "Topology",
-            dependencies: ["Bytes", "Sovereignty", "Addressing", "Files", "YAMLGuard", "TimeFormats", crypto]),
-        .target(
-            name: "Identity",
-            dependencies: ["Bytes", "Sovereignty", "Files", "Topology", "TimeFormats", crypto, x509, asn1]),
-        .target(name: "Authority", dependencies: ["Bytes", "Files", "Topology", "Identity", crypto, x509, asn1]),
-        .target(
-            name: "LocalDeployment",
-            dependencies: ["Bytes", "Sovereignty", "Addressing", "Files", "Topology", "Identity", "Authority"]),
-        .target(name: "Verification", dependencies: ["Sovereignty", "Bytes", "Files", "Topology"]),
-
-        // 3: disk and network
-        .target(
-            name: "Sealing",
-            dependencies: [
-                "CPKCS11", "CPlatform", "Bytes", "Sovereignty", "Files", "YAMLGuard", "KeyCrypto", "KeyFormats", asn1,
-                "Addressing", "HTTPClient", "RequestSigning", "StrictJSON", "TimeFormats", "Transport", nio, nioHTTP1,
-                nioSSL, "KMIPClient", "TTLV", nioPosix,
-            ]),
-        .target(name: "Storage", dependencies: ["CRocksDB", "CPlatform", "Bytes", "Raft", "Telemetry", crypto]),
-        .target(
-            name: "Peering",
-            dependencies: [
-                "Addressing", "Transport", "Raft", "Telemetry", "Wire", nio, nioPosix, nioSSL, nioTLS, logging,
-            ]),
-
-        // 4 and 5: groups, and the key state machine on them
-        .target(name: "Cluster", dependencies: ["CPlatform", "Bytes", "Raft", "Wire", "Storage", "Peering"]),
+        .systemLibrary(name: "COpenSSL", pkgConfig: "libcrypto", providers: [.apt(["libssl-dev"])]),
+        .systemLibrary(name: "CPKCS11", providers: [.apt(["libp11-kit-dev"])]),
+        .target(name: "DatabasePasswords", dependencies: ["Bytes", "COpenSSL", crypto]),
+        .target(name: "DataKeyCaching"),
+        .target(name: "KeyCrypto", dependencies: ["Bytes", "COpenSSL", "CPlatform", "Sovereignty", crypto]),
+        .target(name: "KeyFormats", dependencies: ["Bytes", "Files", "KeyCrypto", asn1]),
+        .target(name: "KeyModel", dependencies: ["Bytes", "Raft", "Sovereignty"]),
         .target(
             name: "KeyReplication",
             dependencies: [
-                "Addressing", "Bytes", "Sovereignty", "Raft", "KeyModel", "Peering", "Storage", "Cluster", protobuf,
-                crypto,
+                "Addressing", "Bytes", "Cluster", "KeyModel", "Peering", "Raft", "Sovereignty", "Storage", crypto,
+                protobuf,
             ],
             exclude: ["Protos"]),
-
-        // 6: services, simulation
+        .target(name: "PolicyText", dependencies: ["KeyModel", "Sovereignty", "YAMLGuard"]),
+        .target(name: "RecoveryPlanning", dependencies: ["KeyModel"]),
         .target(
-            name: "ServiceCore",
+            name: "Sealing",
             dependencies: [
-                "Audit", "Bytes", "Cluster", "KeyCrypto", "KeyModel", "KeyReplication", "Peering", "Raft", "Storage",
-                "Telemetry", deque, "TraceContext",
+                "Addressing", "Bytes", "CPKCS11", "CPlatform", "Files", "HTTPClient", "KeyCrypto", "KeyFormats",
+                "KMIPClient", "RequestSigning", "Sovereignty", "StrictJSON", "TimeFormats", "Transport", "TTLV",
+                "YAMLGuard", asn1, nio, nioHTTP1, nioPosix, nioSSL,
+            ]),
+        .target(name: "StreamEncryption", dependencies: ["Bytes", "Files", crypto]),
+
+        // MARK: Sources/Services
+
+        .target(
+            name: "AccessOperations",
+            dependencies: [
+                "Addressing", "Audit", "Bytes", "Cluster", "Files", "Identity", "KeyCrypto", "KeyModel",
+                "KeyReplication", "MountOperations", "PolicyText", "Raft", "ServiceCore", "Sovereignty", "Topology",
+                crypto,
             ]),
         .target(
-            name: "RemnantOperations",
+            name: "AuditOperations",
             dependencies: [
-                "Audit", "Backup", "Bytes", "Cluster", "KeyCrypto", "KeyModel", "KeyReplication", "Peering", "Raft",
-                "Files", "ServiceCore", "Storage", crypto,
+                "Audit", "Cluster", "FederationOperations", "KeyCrypto", "KeyModel", "KeyReplication", "Raft",
+                "ServiceCore",
+            ]),
+        .target(
+            name: "ComplianceOperations",
+            dependencies: [
+                "AccessOperations",
+                "Audit", "Bytes", "Cluster", "Compliance", "KeyCrypto", "KeyModel", "KeyOperations", "KeyReplication",
+                "LoginOperations", "Peering", "Raft", "ServiceCore", "YAMLGuard",
+            ]),
+        .target(
+            name: "DrillOperations",
+            dependencies: [
+                "Audit", "AuditOperations", "Bytes", "Cluster", "Compliance", "KeyCrypto", "KeyModel", "KeyReplication",
+                "Peering", "Raft", "ServiceCore", "Storage", "Transport",
             ]),
         .target(
             name: "EpochOperations",
@@ -199,17 +197,22 @@ let package = Package(
                 "ServiceCore",
             ]),
         .target(
+            name: "FederationOperations",
+            dependencies: [
+                "Addressing", "Audit", "Cluster", "KeyCrypto", "KeyModel", "KeyReplication", "Peering", "Raft",
+                "RemnantOperations", "ServiceCore", "Sovereignty", "Storage", "Topology",
+            ]),
+        .target(
             name: "KeyOperations",
             dependencies: [
                 "Audit", "Bytes", "Cluster", "Compliance", "EpochOperations", "Files", "KeyCrypto", "KeyFormats",
                 "KeyModel", "KeyReplication", "Peering", "Raft", "ServiceCore", "Sovereignty",
             ]),
         .target(
-            name: "AccessOperations",
+            name: "LeaseOperations",
             dependencies: [
-                "Audit", "Bytes", "Cluster", "KeyModel", "KeyReplication", "Raft", "ServiceCore", "Sovereignty",
-                "PolicyText", "KeyCrypto", "MountOperations", "Topology",
-                "Addressing", "Files", "Identity", crypto,
+                "Audit", "Bytes", "Cluster", "DatabasePasswords", "KeyModel", "KeyReplication", "LoginOperations",
+                "MountOperations", "Raft", "ServiceCore", "Sovereignty",
             ]),
         .target(
             name: "LoginOperations",
@@ -221,16 +224,29 @@ let package = Package(
             name: "MountOperations",
             dependencies: ["Audit", "Bytes", "KeyCrypto", "KeyModel", "KeyReplication", "ServiceCore", "Sovereignty"]),
         .target(
+            name: "RecoveryOperations",
+            dependencies: [
+                "Addressing", "Audit", "Backup", "Bytes", "Cluster", "FederationOperations", "KeyCrypto", "KeyModel",
+                "KeyReplication", "MountOperations", "Peering", "Raft", "RemnantOperations", "SecretOperations",
+                "ServiceCore", "Storage", "Topology",
+            ]),
+        .target(
+            name: "RemnantOperations",
+            dependencies: [
+                "Audit", "Backup", "Bytes", "Cluster", "Files", "KeyCrypto", "KeyModel", "KeyReplication", "Peering",
+                "Raft", "ServiceCore", "Storage", crypto,
+            ]),
+        .target(
             name: "SecretOperations",
             dependencies: [
                 "Audit", "Bytes", "Cluster", "Compliance", "KeyCrypto", "KeyModel", "KeyReplication", "MountOperations",
                 "Raft", "ServiceCore", "Sovereignty", "StrictJSON",
             ]),
         .target(
-            name: "LeaseOperations",
+            name: "ServiceCore",
             dependencies: [
-                "Audit", "Bytes", "Cluster", "DatabasePasswords", "KeyModel", "KeyReplication", "LoginOperations",
-                "MountOperations", "Raft", "ServiceCore", "Sovereignty",
+                "Audit", "Bytes", "Cluster", "KeyCrypto", "KeyModel", "KeyReplication", "Peering", "Raft", "Storage",
+                "Telemetry", "TraceContext", deque,
             ]),
         .target(
             name: "TransitOperations",
@@ -238,72 +254,41 @@ let package = Package(
                 "Audit", "Bytes", "KeyCrypto", "KeyModel", "KeyOperations", "KeyReplication", "MountOperations",
                 "ServiceCore", "Sovereignty", asn1,
             ]),
-        .target(
-            name: "FederationOperations",
-            dependencies: [
-                "Addressing", "Audit", "Cluster", "KeyCrypto", "KeyModel", "KeyReplication", "Peering", "Raft",
-                "RemnantOperations", "ServiceCore", "Sovereignty", "Storage", "Topology",
-            ]),
-        .target(
-            name: "AuditOperations",
-            dependencies: [
-                "Audit", "Cluster", "FederationOperations", "KeyCrypto", "KeyModel", "KeyReplication", "Raft",
-                "ServiceCore",
-            ]),
-        .target(
-            name: "DrillOperations",
-            dependencies: [
-                "Audit", "AuditOperations", "Bytes", "Cluster", "Compliance", "KeyCrypto", "KeyModel", "KeyReplication",
-                "Peering", "Raft", "ServiceCore", "Storage", "Transport",
-            ]),
-        .target(
-            name: "ComplianceOperations",
-            dependencies: [
-                "AccessOperations",
-                "Audit", "Bytes", "Cluster", "Compliance", "KeyCrypto", "KeyModel", "KeyOperations", "KeyReplication",
-                "LoginOperations", "Peering", "Raft", "ServiceCore", "YAMLGuard",
-            ]),
-        .target(
-            name: "RecoveryOperations",
-            dependencies: [
-                "Addressing", "Audit", "Backup", "Bytes", "Cluster", "FederationOperations", "KeyCrypto", "KeyModel",
-                "KeyReplication", "MountOperations", "Peering", "Raft", "RemnantOperations", "ServiceCore", "Storage",
-                "SecretOperations", "Topology",
-            ]),
-        .target(
-            name: "Simulation",
-            dependencies: [
-                "Sovereignty", "CCrashDisk", "Raft", "KeyModel", "Wire", "KeyCrypto", "Audit", "Storage", "Peering",
-                "Cluster",
-                "KeyReplication", "Bytes", "DataKeyCaching", "Addressing", "RecoveryPlanning",
-            ]),
 
-        // 7: protocols
+        // MARK: Sources/Messages
+
+        .target(name: "ClientMessages", dependencies: [protobuf], exclude: ["Protos"]),
         .target(
-            name: "Serving",
+            name: "Enrollment",
             dependencies: [
-                "AuditFormats", "Bytes", "Cluster", "KeyReplication",
-                "KeyModel", "ServiceCore", "Telemetry", "Files", "Identity", "Topology", "Transport", deque, nio,
-            ]),
-        .target(
-            name: "NodeEndpoints",
-            dependencies: [
-                "HistoryMessages",
-                "Sovereignty", "Bytes", "Addressing", "UnaryGRPC", "KeyModel", "ClientAPI", "Telemetry", "Files",
-                "Identity",
-                "KeyOperations", "AuditFormats", "Compliance", "StrictJSON", "Raft", "Verification", "AccessOperations",
-                "AuditOperations", "ComplianceOperations", "DrillOperations", "EpochOperations", "FederationOperations",
-                "RecoveryOperations", "ServiceCore", "Serving", "MetricsPort", "LoginOperations", "MountOperations",
-                "SecretOperations", "TransitOperations", nio, protobuf, deque,
-                "Transport", "LeaseOperations", "PolicyText", "KeyReplication", "Backup", "RemnantOperations",
-            ]),
+                "Addressing", "Files", "Identity", "Topology", "Transport", "UnaryGRPC", asn1, nio, nioPosix, protobuf,
+                x509,
+            ],
+            exclude: ["Protos"]),
+        .target(name: "HistoryMessages", dependencies: ["ClientMessages", "KeyModel"]),
         .target(
             name: "HTTPFormats", dependencies: ["HTTPServer", "StrictJSON", "TimeFormats", "Transport", nio, nioHTTP1]),
+        .target(name: "SealControl", dependencies: ["UnaryGRPC", nio, nioPosix, protobuf], exclude: ["Protos"]),
+
+        // MARK: Sources/Clients
+
+        // Other packages depend on it, so neither it nor what it stands on may have unsafe flags.
         .target(
-            name: "HTTPEndpoints",
+            name: "ClavigerClient",
             dependencies: [
-                "AuditFormats", "HTTPFormats", "HTTPServer", "KeyModel", "KeyReplication", "ServiceCore", "Telemetry",
+                "Addressing", "ClientAPI", "ClientSigning", "DataKeyCaching", "StreamEncryption", "TraceContext",
+                "Transport", nio,
             ]),
+        .target(
+            name: "ClientAPI",
+            dependencies: [
+                "Addressing", "ClientMessages", "Files", "Sovereignty", "StrictJSON", "TraceContext", "Transport",
+                "UnaryGRPC", nio, nioPosix, protobuf,
+            ]),
+        .target(name: "ClientSigning", dependencies: ["ClientAPI", asn1, crypto, nio]),
+
+        // MARK: Sources/Protocols
+
         .target(
             name: "AWSKMS",
             dependencies: [
@@ -312,97 +297,52 @@ let package = Package(
                 "StrictJSON", "TimeFormats", nio, nioHTTP1,
             ]),
         .target(
-            name: "VaultAPI",
+            name: "HTTPEndpoints",
             dependencies: [
-                "AccessOperations", "Audit", "Bytes", "HTTPEndpoints", "HTTPFormats", "HTTPServer", "Identity",
-                "KeyCrypto", "KeyModel", "KeyOperations", "KeyReplication", "LoginOperations", "MountOperations",
-                "SecretOperations", "LeaseOperations",
-                "ServiceCore", "Serving", "Sovereignty", "StrictJSON", "TimeFormats", "TransitOperations", "Transport",
-                nio, nioHTTP1,
+                "AuditFormats", "HTTPFormats", "HTTPServer", "KeyModel", "KeyReplication", "ServiceCore", "Telemetry",
             ]),
         .target(
             name: "KMIP",
             dependencies: [
-                "KeyModel", "ServiceCore", "Serving", nio,
-                "AccessOperations", "Addressing", "Cluster", "Identity", "KeyReplication", "Telemetry", "Transport",
-                "TTLV", "Bytes", "KeyCrypto", "KeyOperations", "TraceContext",
+                "AccessOperations", "Addressing", "Bytes", "Cluster", "Identity", "KeyCrypto", "KeyModel",
+                "KeyOperations", "KeyReplication", "ServiceCore", "Serving", "Telemetry", "TraceContext", "Transport",
+                "TTLV", nio,
             ]),
         .target(
-            name: "FailoverProxy",
+            name: "NodeEndpoints",
             dependencies: [
-                "Addressing", "Bytes", "HTTPClient", "HTTPFormats", "HTTPServer", "RequestSigning", "Telemetry",
-                "Transport", logging, nio, nioHTTP1, nioSSL,
-            ]),
-        .target(
-            name: "VaultMigration",
-            dependencies: [
-                "Addressing", "Bytes", "ClientAPI", "Files", "HTTPClient", "KeyCrypto", "KeyFormats", "KeyModel",
-                "StrictJSON", "TimeFormats", "Transport", nio, nioHTTP1, nioSSL,
-            ]),
-        .target(
-            name: "KubernetesKMS",
-            dependencies: [
-                "Bytes", "Sovereignty", "Addressing", "Files", "Transport", "UnaryGRPC", "ClientAPI", "Telemetry",
-                "YAMLGuard", "TimeFormats", "MetricsPort", nio, nioPosix, protobuf, crypto, logging, "TraceContext",
-            ],
-            exclude: ["Protos"]),
-        .target(name: "KubernetesSetup", dependencies: ["Addressing", "Bytes", "Sovereignty", "Topology", crypto]),
-        .target(
-            name: "KubernetesStorage",
-            dependencies: [
-                "Addressing", "Bytes", "EtcdAPI", "Files", "KeyCrypto", "Transport", "UnaryGRPC", crypto, nio, nioPosix,
+                "AccessOperations", "Addressing", "AuditFormats", "AuditOperations", "Backup", "Bytes", "ClientAPI",
+                "Compliance", "ComplianceOperations", "DrillOperations", "EpochOperations", "FederationOperations",
+                "Files", "HistoryMessages", "Identity", "KeyModel", "KeyOperations", "KeyReplication",
+                "LeaseOperations", "LoginOperations", "MetricsPort", "MountOperations", "PolicyText", "Raft",
+                "RecoveryOperations", "RemnantOperations", "SecretOperations", "ServiceCore", "Serving", "Sovereignty",
+                "StrictJSON", "Telemetry", "TransitOperations", "Transport", "UnaryGRPC", "Verification", deque, nio,
                 protobuf,
+            ]),
+        .target(
+            name: "Serving",
+            dependencies: [
+                "AuditFormats", "Bytes", "Cluster", "Files", "Identity", "KeyModel", "KeyReplication", "ServiceCore",
+                "Telemetry", "Topology", "Transport", deque, nio,
+            ]),
+        .target(
+            name: "VaultAPI",
+            dependencies: [
+                "AccessOperations", "Audit", "Bytes", "HTTPEndpoints", "HTTPFormats", "HTTPServer", "Identity",
+                "KeyCrypto", "KeyModel", "KeyOperations", "KeyReplication", "LeaseOperations", "LoginOperations",
+                "MountOperations", "SecretOperations", "ServiceCore", "Serving", "Sovereignty", "StrictJSON",
+                "TimeFormats", "TransitOperations", "Transport", nio, nioHTTP1,
+            ]),
+
+        // MARK: Sources/Agents
+
+        .target(
+            name: "CacheSidecar",
+            dependencies: [
+                "Addressing", "ClavigerClient", "ClientAPI", "MetricsPort", "Telemetry", "TraceContext", "Transport",
+                "UnaryGRPC", logging, nio, nioPosix, protobuf,
             ],
             exclude: ["Protos"]),
-        .target(
-            name: "KubernetesRewrite",
-            dependencies: [
-                "Addressing", "Bytes", "CPlatform", "Files", "HTTPClient", "StrictJSON", "TimeFormats", "Transport",
-                "YAMLGuard", crypto, nio, nioHTTP1, nioPosix, nioSSL,
-            ]),
-        .target(
-            name: "Enrollment",
-            dependencies: [
-                "Addressing", "Files", "Transport", "UnaryGRPC", "Topology", "Identity", nio, nioPosix, protobuf, x509,
-                asn1,
-            ],
-            exclude: ["Protos"]),
-        .target(
-            name: "Signer",
-            dependencies: [
-                "Addressing", "Files", "Transport", "UnaryGRPC", "ClientAPI", "Telemetry", "Topology", "Identity",
-                "Authority", "Enrollment", nio, nioPosix, protobuf, x509, asn1, logging,
-            ]),
-        .target(name: "HistoryMessages", dependencies: ["ClientMessages", "KeyModel"]),
-        .target(
-            name: "Administration",
-            dependencies: [
-                "HistoryMessages", "RecoveryPlanning",
-                "AuditFormats", "Backup", "Bytes", "ClientAPI", "Compliance", "Files", "Identity", "KeyModel",
-                "ProgramSupport", "Sovereignty", "TimeFormats", "Topology", "Verification", "YAMLGuard", arguments, nio,
-                "KeyFormats", asn1, crypto, x509, "TraceContext", "PolicyText",
-            ]),
-        .target(
-            name: "BackupJobs",
-            dependencies: [
-                "HistoryMessages", "RecoveryPlanning", "Verification",
-                "Administration", "AuditFormats", "Backup", "Bytes", "ClientAPI", "Files", "KeyCrypto", "KeyModel",
-                "ObjectStorage", "ProgramSupport", "Sovereignty", "YAMLGuard", nio, protobuf,
-            ]),
-        .target(
-            name: "AuditExport",
-            dependencies: [
-                "Addressing", "Administration", "AuditFormats", "Bytes", "ClientAPI", "Files", "HTTPClient",
-                "KeyCrypto", "ProgramSupport", "Transport", nio, nioHTTP1, nioPosix, nioSSL,
-            ]),
-        .target(name: "CConsoleFiles", exclude: ["Web"]),
-        .target(
-            name: "ConsoleServer",
-            dependencies: [
-                "Addressing", "Administration", "AuditFormats", "Bytes", "CConsoleFiles", "ClientAPI", "Compliance",
-                "HTTPServer", "Identity", "KeyModel", "Sovereignty", "StrictJSON", "Verification", arguments, crypto,
-                nio, nioHTTP1, nioPosix, "TraceContext",
-            ]),
         // Its hosts get no Swift runtime, no library but libc, and no symbol but the standard's.
         .target(
             name: "CPKCS11Module", exclude: ["exports.map", "link.cfg"],
@@ -413,319 +353,393 @@ let package = Package(
                     "--config=\(Context.packageDirectory)/Sources/Agents/CPKCS11Module/link.cfg",
                 ])
             ]),
+        // Only claviger-database may depend on it, so that no other program links the libraries of databases.
         .target(
-            name: "PKCS11Daemon",
-            dependencies: [
-                "Bytes", "CPKCS11", "ClientAPI", "KeyFormats", "KeyModel", "Sovereignty", "Telemetry",
-                "Transport", asn1, crypto, logging, nio,
-            ]),
+            name: "DatabaseDrivers",
+            dependencies: ["CMariaDB", "CPostgreSQL", "DatabasePasswords", "DatabaseServing", "TimeFormats"]),
         .target(
             name: "DatabaseServing",
             dependencies: [
                 "Addressing", "ClientAPI", "DatabasePasswords", "Files", "KeyModel", "MetricsPort", "Sovereignty",
                 "StrictJSON", "Telemetry", "TimeFormats", "Transport", "YAMLGuard", logging, nio, nioPosix, protobuf,
             ]),
-        // Only claviger-database may depend on it, so that no other program links the libraries of databases.
         .target(
-            name: "DatabaseDrivers",
-            dependencies: ["CMariaDB", "CPostgreSQL", "DatabasePasswords", "DatabaseServing", "TimeFormats"]),
-        .target(name: "SealControl", dependencies: ["UnaryGRPC", nio, nioPosix, protobuf], exclude: ["Protos"]),
-        .target(name: "ClientSigning", dependencies: ["ClientAPI", nio, crypto, asn1]),
-        // Other packages depend on it, so neither it nor what it stands on may have unsafe flags.
-        .target(
-            name: "ClavigerClient",
+            name: "FailoverProxy",
             dependencies: [
-                "Addressing", "Transport", "ClientAPI", "ClientSigning", "StreamEncryption", nio, "TraceContext",
-                "DataKeyCaching",
+                "Addressing", "Bytes", "HTTPClient", "HTTPFormats", "HTTPServer", "RequestSigning", "Telemetry",
+                "Transport", logging, nio, nioHTTP1, nioSSL,
             ]),
         .target(
-            name: "CacheSidecar",
+            name: "KubernetesKMS",
             dependencies: [
-                "Addressing", "ClavigerClient", "ClientAPI", "MetricsPort", "Telemetry", "TraceContext", "Transport",
-                "UnaryGRPC", logging, nio, nioPosix, protobuf,
+                "Addressing", "Bytes", "ClientAPI", "Files", "MetricsPort", "Sovereignty", "Telemetry", "TimeFormats",
+                "TraceContext", "Transport", "UnaryGRPC", "YAMLGuard", crypto, logging, nio, nioPosix, protobuf,
             ],
             exclude: ["Protos"]),
+        .target(
+            name: "PKCS11Daemon",
+            dependencies: [
+                "Bytes", "ClientAPI", "CPKCS11", "KeyFormats", "KeyModel", "Sovereignty", "Telemetry", "Transport",
+                asn1, crypto, logging, nio,
+            ]),
+        .target(
+            name: "Signer",
+            dependencies: [
+                "Addressing", "Authority", "ClientAPI", "Enrollment", "Files", "Identity", "Telemetry", "Topology",
+                "Transport", "UnaryGRPC", asn1, logging, nio, nioPosix, protobuf, x509,
+            ]),
+
+        // MARK: Sources/Tools
 
         .target(
-            name: "FederationHarness",
+            name: "Administration",
             dependencies: [
-                "Files", "Transport", "UnaryGRPC", "KeyModel", "ClientAPI", "EtcdClient", "Topology", "Identity",
-                "LocalDeployment", "KubernetesKMS", "TestSupport", nio, nioPosix, protobuf, "RequestSigning",
-                "StrictJSON", "TimeFormats", nioSSL, "Addressing", "Bytes", "KeyCrypto",
+                "AuditFormats", "Backup", "Bytes", "ClientAPI", "Compliance", "Files", "HistoryMessages", "Identity",
+                "KeyFormats", "KeyModel", "PolicyText", "ProgramSupport", "RecoveryPlanning", "Sovereignty",
+                "TimeFormats", "Topology", "TraceContext", "Verification", "YAMLGuard", arguments, asn1, crypto, nio,
+                x509,
             ]),
-
         .target(
-            name: "Adversary",
+            name: "AuditExport",
             dependencies: [
-                "CPKCS11", "PKCS11Daemon",
-                "Files", "Transport", "UnaryGRPC", "Raft", "ClientAPI", "Wire", "Topology", "Identity", "Authority",
-                "LocalDeployment", "KubernetesKMS", "FederationHarness", "TestSupport", nio, nioPosix, nioSSL, nioTLS,
-                protobuf, "StrictJSON", "Audit", "Bytes",
-                "Addressing", "KMIPClient", "TTLV",
+                "Addressing", "Administration", "AuditFormats", "Bytes", "ClientAPI", "Files", "HTTPClient",
+                "KeyCrypto", "ProgramSupport", "Transport", nio, nioHTTP1, nioPosix, nioSSL,
             ]),
-
         .target(
-            name: "Fuzzing",
+            name: "BackupJobs",
             dependencies: [
-                "DatabaseServing", "CacheSidecar",
-                "PKCS11Daemon",
-                "CPlatform", "CFuzzer", "Bytes", "Files", "UnaryGRPC", "Raft", "KeyModel", "ClientAPI", "YAMLGuard",
-                "Wire", "KeyCrypto", "Audit", "Topology", "Identity", "Authority", "Storage", "Peering", "Cluster",
-                "KeyReplication", "KubernetesKMS", "Addressing", "Enrollment", "Sealing", "Adversary",
-                "InMemoryTables", "Backup", "Compliance", "KeyFormats", "StreamEncryption", "AccessOperations",
-                "PolicyText",
-                "FederationOperations", "ServiceCore", "Transport", nio, nioHPACK, nioSSL, protobuf, "RequestSigning",
-                "StrictJSON", "AWSKMS", "HTTPFormats", "Serving", "KeyOperations", nioHTTP1, "HTTPServer", "VaultAPI",
-                "LoginOperations", "MountOperations", "SecretOperations", "TransitOperations", "Sovereignty",
-                "VaultMigration", "LeaseOperations", nioEmbedded, "KubernetesRewrite", "KubernetesStorage",
-                asn1,
-                "KMIPClient", "TTLV", "KMIP",
-                "NodeEndpoints", "TraceContext",
+                "Administration", "AuditFormats", "Backup", "Bytes", "ClientAPI", "Files", "HistoryMessages",
+                "KeyCrypto", "KeyModel", "ObjectStorage", "ProgramSupport", "RecoveryPlanning", "Sovereignty",
+                "YAMLGuard", nio, protobuf,
             ]),
-
+        .target(name: "CConsoleFiles", exclude: ["Web"]),
         .target(
-            name: "Chaos",
+            name: "ConsoleServer",
             dependencies: [
-                "CChaos", "CFaultPage", "Sovereignty", "Files", "UnaryGRPC", "KeyModel", "KeyCrypto", "Raft",
-                "ClientAPI", "EtcdClient", "YAMLGuard", "Audit", "Topology", "Identity", "LocalDeployment",
-                "Storage", "Verification", "Simulation", "FederationHarness", "TestSupport", nio, nioPosix, protobuf,
-                "Authority", "StrictJSON", "CacheSidecar",
+                "Addressing", "Administration", "AuditFormats", "Bytes", "CConsoleFiles", "ClientAPI", "Compliance",
+                "HTTPServer", "Identity", "KeyModel", "Sovereignty", "StrictJSON", "TraceContext", "Verification",
+                arguments, crypto, nio, nioHTTP1, nioPosix,
+            ]),
+        .target(name: "EtcdAPI", dependencies: [protobuf], exclude: ["Protos"]),
+        .target(
+            name: "KubernetesRewrite",
+            dependencies: [
+                "Addressing", "Bytes", "CPlatform", "Files", "HTTPClient", "StrictJSON", "TimeFormats", "Transport",
+                "YAMLGuard", crypto, nio, nioHTTP1, nioPosix, nioSSL,
+            ]),
+        .target(name: "KubernetesSetup", dependencies: ["Addressing", "Bytes", "Sovereignty", "Topology", crypto]),
+        .target(
+            name: "KubernetesStorage",
+            dependencies: [
+                "Addressing", "Bytes", "EtcdAPI", "Files", "KeyCrypto", "Transport", "UnaryGRPC", crypto, nio, nioPosix,
+                protobuf,
+            ],
+            exclude: ["Protos"]),
+        .target(
+            name: "VaultMigration",
+            dependencies: [
+                "Addressing", "Bytes", "ClientAPI", "Files", "HTTPClient", "KeyCrypto", "KeyFormats", "KeyModel",
+                "StrictJSON", "TimeFormats", "Transport", nio, nioHTTP1, nioSSL,
             ]),
 
-        // 8: programs
-        .executableTarget(
-            name: "clavigerd",
-            dependencies: [
-                "MetricsPort", "KMIP", "CTLSChains", "LeaseOperations",
-                "CPlatform", "Bytes", "Addressing", "Files", "UnaryGRPC", "Raft", "KeyModel", "Telemetry",
-                "ProgramSupport", "Wire", "KeyCrypto", "Audit", "Topology", "Identity", "Storage", "Peering",
-                "Cluster", "KeyReplication", "KeyOperations", "NodeEndpoints", "Enrollment", "Sealing", "SealControl",
-                "Compliance", "Verification", "AccessOperations", "AuditOperations", "ComplianceOperations",
-                "Backup", "ClientAPI", "DrillOperations", "RemnantOperations",
-                "EpochOperations", "FederationOperations", "RecoveryOperations", "ServiceCore", "Serving", "Transport",
-                "AWSKMS", "HTTPEndpoints", "HTTPServer", "LoginOperations", "MountOperations", "SecretOperations",
-                "TransitOperations", "VaultAPI", nio, nioPosix, protobuf, logging, lifecycle, signals, arguments,
-            ]),
+        // MARK: Sources/Programs
+
         .executableTarget(
             name: "claviger",
             dependencies: [
-                "HistoryMessages", "RecoveryPlanning",
-                "Administration", "AuditExport", "BackupJobs", "ConsoleServer", "PKCS11Daemon", "CacheSidecar",
-                "KubernetesSetup", "KubernetesKMS", "KubernetesRewrite", "KubernetesStorage",
-                "Bytes", "Addressing", "Files", "Transport", "UnaryGRPC", "ClientAPI", "ProgramSupport", "Topology",
-                "Identity", "Authority", "LocalDeployment", "Verification", "Sovereignty", "Telemetry", "Enrollment",
-                "Signer", "KeyCrypto", "SealControl", "AuditFormats", "Backup", "Compliance", "KeyModel",
-                "ObjectStorage", "HTTPClient", "YAMLGuard", "KeyFormats", "ClientSigning", "StreamEncryption",
-                "FailoverProxy", "HTTPServer", "StrictJSON", "TimeFormats", "CPlatform", "VaultMigration", nio,
-                protobuf, logging, arguments, asn1, nioPosix, nioHTTP1, "TraceContext",
-            ]),
-        .executableTarget(
-            name: "claviger-kms-plugin",
-            dependencies: [
-                "Addressing", "CPlatform", "Telemetry", "ProgramSupport", "KubernetesKMS", logging, lifecycle, signals,
-                arguments,
+                "Addressing", "Administration", "AuditExport", "AuditFormats", "Authority", "Backup", "BackupJobs",
+                "Bytes", "CacheSidecar", "ClientAPI", "ClientSigning", "Compliance", "ConsoleServer", "CPlatform",
+                "Enrollment", "FailoverProxy", "Files", "HistoryMessages", "HTTPClient", "HTTPServer", "Identity",
+                "KeyCrypto", "KeyFormats", "KeyModel", "KubernetesKMS", "KubernetesRewrite", "KubernetesSetup",
+                "KubernetesStorage", "LocalDeployment", "ObjectStorage", "PKCS11Daemon", "ProgramSupport",
+                "RecoveryPlanning", "SealControl", "Signer", "Sovereignty", "StreamEncryption", "StrictJSON",
+                "Telemetry", "TimeFormats", "Topology", "TraceContext", "Transport", "UnaryGRPC", "VaultMigration",
+                "Verification", "YAMLGuard", arguments, asn1, logging, nio, nioHTTP1, nioPosix, protobuf,
             ]),
         .executableTarget(
             name: "claviger-database",
             dependencies: [
-                "CPlatform", "DatabaseDrivers", "DatabaseServing", "ProgramSupport", "Telemetry", "YAMLGuard", logging,
-                lifecycle, signals, arguments,
+                "CPlatform", "DatabaseDrivers", "DatabaseServing", "ProgramSupport", "Telemetry", "YAMLGuard",
+                arguments, lifecycle, logging, signals,
             ]),
-        .executableTarget(name: "claviger-sim", dependencies: ["ProgramSupport", "Simulation", arguments]),
-        .executableTarget(name: "claviger-fuzz", dependencies: ["Bytes", "ProgramSupport", "Fuzzing", arguments]),
         .executableTarget(
-            name: "claviger-chaos",
-            dependencies: ["ProgramSupport", "FederationHarness", "Chaos", "TestSupport", arguments]),
-        .executableTarget(
-            name: "claviger-demo",
+            name: "claviger-kms-plugin",
             dependencies: [
-                "Bytes", "Files", "UnaryGRPC", "ClientAPI", "ProgramSupport", "Topology", "Identity", "LocalDeployment",
-                "Verification", "KubernetesKMS", "FederationHarness", "TestSupport", nio, nioPosix, protobuf, arguments,
+                "Addressing", "CPlatform", "KubernetesKMS", "ProgramSupport", "Telemetry", arguments, lifecycle,
+                logging, signals,
+            ]),
+        .executableTarget(
+            name: "clavigerd",
+            dependencies: [
+                "AccessOperations", "Addressing", "Audit", "AuditOperations", "AWSKMS", "Backup", "Bytes", "ClientAPI",
+                "Cluster", "Compliance", "ComplianceOperations", "CPlatform", "CTLSChains", "DrillOperations",
+                "Enrollment", "EpochOperations", "FederationOperations", "Files", "HTTPEndpoints", "HTTPServer",
+                "Identity", "KeyCrypto", "KeyModel", "KeyOperations", "KeyReplication", "KMIP", "LeaseOperations",
+                "LoginOperations", "MetricsPort", "MountOperations", "NodeEndpoints", "Peering", "ProgramSupport",
+                "Raft", "RecoveryOperations", "RemnantOperations", "SealControl", "Sealing", "SecretOperations",
+                "ServiceCore", "Serving", "Storage", "Telemetry", "Topology", "TransitOperations", "Transport",
+                "UnaryGRPC", "VaultAPI", "Verification", "Wire", arguments, lifecycle, logging, nio, nioPosix, protobuf,
+                signals,
+            ]),
+
+        // MARK: Tests/Harness
+
+        .target(name: "EtcdClient", dependencies: ["EtcdAPI", "Transport", "UnaryGRPC", nio, protobuf]),
+        .target(
+            name: "FederationHarness",
+            dependencies: [
+                "Addressing", "Bytes", "ClientAPI", "EtcdClient", "Files", "Identity", "KeyCrypto", "KeyModel",
+                "KubernetesKMS", "LocalDeployment", "RequestSigning", "StrictJSON", "TestSupport", "TimeFormats",
+                "Topology", "Transport", "UnaryGRPC", nio, nioPosix, nioSSL, protobuf,
+            ]),
+        .target(name: "InMemoryTables", dependencies: ["KeyModel"]),
+        // Tests, one target per module
+        .target(
+            name: "TestSupport",
+            dependencies: ["Files", "LocalDeployment", "Topology", "Transport", asn1, crypto, x509],
+            exclude: ["interop"]),
+
+        // MARK: Tests/Proof
+
+        .target(
+            name: "Adversary",
+            dependencies: [
+                "Addressing", "Audit", "Authority", "Bytes", "ClientAPI", "CPKCS11", "FederationHarness", "Files",
+                "Identity", "KMIPClient", "KubernetesKMS", "LocalDeployment", "PKCS11Daemon", "Raft", "StrictJSON",
+                "TestSupport", "Topology", "Transport", "TTLV", "UnaryGRPC", "Wire", nio, nioPosix, nioSSL, nioTLS,
+                protobuf,
+            ]),
+        .target(name: "CChaos"),
+        .target(name: "CCrashDisk", dependencies: ["CRocksDB"]),
+        .target(name: "CFaultPage"),
+        // Without start files and a runtime of its own: it is loaded into programs that have theirs, or need none.
+        .target(
+            name: "CFaults", dependencies: ["CFaultPage"],
+            linkerSettings: [.unsafeFlags(["-nostartfiles", "-static-stdlib"])]),
+        .target(name: "CFuzzer"),
+        .target(
+            name: "Chaos",
+            dependencies: [
+                "Audit", "Authority", "CacheSidecar", "CChaos", "CFaultPage", "ClientAPI", "EtcdClient",
+                "FederationHarness", "Files", "Identity", "KeyCrypto", "KeyModel", "LocalDeployment", "Raft",
+                "Simulation", "Sovereignty", "Storage", "StrictJSON", "TestSupport", "Topology", "UnaryGRPC",
+                "Verification", "YAMLGuard", nio, nioPosix, protobuf,
             ]),
         .executableTarget(
             name: "claviger-bench",
             dependencies: [
-                "Addressing", "Files", "Transport", "UnaryGRPC", "ClientAPI", "EtcdClient", "ProgramSupport",
-                "Topology", "Identity", "LocalDeployment", "FederationHarness", "Adversary", "TestSupport", nio,
-                nioPosix, protobuf, arguments, histogram, nioHPACK, nioHTTP2, nioSSL, "StrictJSON", "EtcdAPI",
-                "KMIPClient", "TTLV", "Audit", "TraceContext", "ClavigerClient",
+                "Addressing", "Adversary", "Audit", "ClavigerClient", "ClientAPI", "EtcdAPI", "EtcdClient",
+                "FederationHarness", "Files", "Identity", "KMIPClient", "LocalDeployment", "ProgramSupport",
+                "StrictJSON", "TestSupport", "Topology", "TraceContext", "Transport", "TTLV", "UnaryGRPC", arguments,
+                histogram, nio, nioHPACK, nioHTTP2, nioPosix, nioSSL, protobuf,
             ]),
-
-        // Tests, one target per module
+        .executableTarget(
+            name: "claviger-chaos",
+            dependencies: ["Chaos", "FederationHarness", "ProgramSupport", "TestSupport", arguments]),
+        .executableTarget(
+            name: "claviger-demo",
+            dependencies: [
+                "Bytes", "ClientAPI", "FederationHarness", "Files", "Identity", "KubernetesKMS", "LocalDeployment",
+                "ProgramSupport", "TestSupport", "Topology", "UnaryGRPC", "Verification", arguments, nio, nioPosix,
+                protobuf,
+            ]),
+        .executableTarget(name: "claviger-fuzz", dependencies: ["Bytes", "Fuzzing", "ProgramSupport", arguments]),
+        .executableTarget(name: "claviger-sim", dependencies: ["ProgramSupport", "Simulation", arguments]),
         .target(
-            name: "TestSupport",
-            dependencies: ["Files", "Transport", "Topology", "LocalDeployment", crypto, x509, asn1],
-            exclude: ["interop"]),
-        .target(name: "InMemoryTables", dependencies: ["KeyModel"]),
-        .testTarget(
-            name: "FederationHarnessTests",
+            name: "Fuzzing",
             dependencies: [
-                "Transport", "UnaryGRPC", "KeyModel", "ClientAPI", "Topology", "Identity", "Authority", "KubernetesKMS",
-                "FederationHarness", "Chaos", "TestSupport", nio, nioPosix, protobuf,
+                "AccessOperations", "Addressing", "Adversary", "Audit", "Authority", "AWSKMS", "Backup", "Bytes",
+                "CacheSidecar", "CFuzzer", "ClientAPI", "Cluster", "Compliance", "CPlatform", "DatabaseServing",
+                "Enrollment", "FederationOperations", "Files", "HTTPFormats", "HTTPServer", "Identity",
+                "InMemoryTables", "KeyCrypto", "KeyFormats", "KeyModel", "KeyOperations", "KeyReplication", "KMIP",
+                "KMIPClient", "KubernetesKMS", "KubernetesRewrite", "KubernetesStorage", "LeaseOperations",
+                "LoginOperations", "MountOperations", "NodeEndpoints", "Peering", "PKCS11Daemon", "PolicyText", "Raft",
+                "RequestSigning", "Sealing", "SecretOperations", "ServiceCore", "Serving", "Sovereignty", "Storage",
+                "StreamEncryption", "StrictJSON", "Topology", "TraceContext", "TransitOperations", "Transport", "TTLV",
+                "UnaryGRPC", "VaultAPI", "VaultMigration", "Wire", "YAMLGuard", asn1, nio, nioEmbedded, nioHPACK,
+                nioHTTP1, nioSSL, protobuf,
             ]),
-        .testTarget(name: "BytesTests", dependencies: ["Bytes"]),
-        .testTarget(name: "TimeFormatsTests", dependencies: ["TimeFormats"]),
-        .testTarget(name: "TTLVTests", dependencies: ["Adversary", "Bytes", "TTLV", "TestSupport"]),
-        .testTarget(name: "FilesTests", dependencies: ["Files", "TestSupport"]),
-        .testTarget(name: "SQLiteTests", dependencies: ["SQLite", "TestSupport"]),
-        .testTarget(
-            name: "IdentityTests",
-            dependencies: ["Files", "Topology", "Identity", "Authority", "TestSupport", x509, asn1]),
-        .testTarget(
-            name: "AuthorityTests",
-            dependencies: ["Files", "Topology", "Identity", "Authority", "TestSupport", x509, asn1]),
-        .testTarget(
-            name: "LocalDeploymentTests",
-            dependencies: ["Files", "Topology", "Identity", "Authority", "LocalDeployment", "TestSupport"]),
-        .testTarget(
-            name: "VerificationTests",
-            dependencies: ["Sovereignty", "Files", "Topology", "Verification", "TestSupport"]),
-        .testTarget(name: "AddressingTests", dependencies: ["Addressing"]),
-        .testTarget(name: "RaftTests", dependencies: ["Raft", "Simulation", "TestSupport"], exclude: ["scenarios"]),
-        .testTarget(name: "KeyModelTests", dependencies: ["Sovereignty", "Raft", "KeyModel", "InMemoryTables"]),
-        .testTarget(
-            name: "ProgramSupportTests",
-            dependencies: ["ProgramSupport", "Backup", "Compliance", "Telemetry", "Topology", arguments]),
-        .testTarget(name: "WireTests", dependencies: ["Bytes", "Raft", "Wire"]),
-        .testTarget(name: "KeyCryptoTests", dependencies: ["Bytes", "KeyCrypto", "TestSupport", crypto]),
-        .testTarget(name: "DatabasePasswordsTests", dependencies: ["Bytes", "DatabasePasswords"]),
-        .testTarget(name: "StreamEncryptionTests", dependencies: ["Bytes", "StreamEncryption", "TestSupport"]),
-        .testTarget(
-            name: "DataKeyCachingTests",
-            dependencies: ["ClavigerClient", "ClientAPI", "DataKeyCaching", "StreamEncryption", "TestSupport"]),
-        .testTarget(
-            name: "SealingTests",
-            dependencies: ["Addressing", "Files", "YAMLGuard", "KeyCrypto", "Sealing", "TestSupport"]),
-        .testTarget(
-            name: "AuditTests",
-            dependencies: ["KeyModel", "Telemetry", "Audit", "TestSupport", "KeyCrypto", "SQLite", "TraceContext"]),
-        .testTarget(name: "BackupTests", dependencies: ["Backup", "KeyCrypto", "TestSupport"]),
-        .testTarget(
-            name: "ComplianceTests",
-            dependencies: ["Sovereignty", "Compliance", "KeyCrypto", "KeyModel", "TestSupport", "YAMLGuard"]),
-        .testTarget(
-            name: "ObjectStorageTests", dependencies: ["Files", "ObjectStorage", "RequestSigning", "TestSupport"]),
-        .testTarget(name: "TelemetryTests", dependencies: ["Telemetry", logging]),
-        .testTarget(name: "TopologyTests", dependencies: ["Sovereignty", "Files", "Topology", "TestSupport"]),
-        .testTarget(name: "StorageTests", dependencies: ["CPlatform", "Raft", "Storage", "TestSupport"]),
-        .testTarget(
-            name: "PeeringTests",
-            dependencies: [
-                "Addressing", "Raft", "Telemetry", "Wire", "Peering", "TestSupport", nio, nioPosix, nioSSL, nioTLS,
-                logging,
-            ]),
-        .testTarget(
-            name: "TransportTests",
-            dependencies: ["Addressing", "Transport", "TestSupport", nio, nioPosix, nioEmbedded]),
-        .testTarget(
-            name: "HTTPServerTests",
-            dependencies: [
-                "Addressing", "Transport", "HTTPServer", "TestSupport", nio, nioPosix, nioEmbedded, nioHTTP1, nioSSL,
-            ]),
-        .testTarget(
-            name: "UnaryGRPCTests",
-            dependencies: [
-                "Transport", "UnaryGRPC", "ClientAPI", "TestSupport", nio, nioPosix, nioHTTP2, nioHPACK, nioSSL,
-                protobuf, "TraceContext",
-            ],
-            exclude: ["interop"]),
-        .testTarget(
-            name: "ClusterTests", dependencies: ["Raft", "Wire", "Storage", "Peering", "Cluster", "TestSupport"]),
-        .testTarget(
-            name: "KeyReplicationTests",
-            dependencies: [
-                "Sovereignty", "Bytes", "Raft", "KeyModel", "Storage", "Cluster", "KeyReplication", "InMemoryTables",
-                "Identity", "Addressing", "Peering",
-            ]),
-        .testTarget(
-            name: "KeyOperationsTests",
-            dependencies: [
-                "Addressing", "Raft", "KeyModel", "Wire", "KeyCrypto", "Audit", "Topology", "Storage", "Peering",
-                "Cluster", "KeyReplication", "KeyOperations", "TestSupport", "Identity", "Compliance", "SQLite",
-                "Backup", "AccessOperations", "AuditOperations", "ComplianceOperations", "EpochOperations",
-                "FederationOperations", "LoginOperations", "RecoveryOperations", "ServiceCore", "InMemoryTables",
-                "DrillOperations", "LeaseOperations", "MountOperations", logging, "TraceContext", "PolicyText",
-                "RemnantOperations",
-            ]),
-        .testTarget(
-            name: "NodeEndpointsTests",
-            dependencies: [
-                "Sovereignty", "UnaryGRPC", "Raft", "KeyModel", "ClientAPI", "Telemetry", "Wire", "KeyCrypto", "Audit",
-                "Storage",
-                "Peering", "Cluster", "KeyReplication", "KeyOperations", "NodeEndpoints", "TestSupport",
-                "AccessOperations", "EpochOperations", "FederationOperations", "ServiceCore", "Serving", "Transport",
-                "MetricsPort", "PolicyText", "Backup", "RemnantOperations", nio, nioPosix, protobuf, logging,
-            ]),
-        .testTarget(
-            name: "KubernetesKMSTests",
-            dependencies: [
-                "Transport", "UnaryGRPC", "ClientAPI", "YAMLGuard", "Topology", "Identity", "Authority",
-                "KubernetesKMS", "Telemetry", "TestSupport", "Addressing", nio, nioPosix, protobuf, crypto, logging,
-            ],
-            exclude: ["interop"]),
-        .testTarget(
-            name: "AdversaryTests",
-            dependencies: ["Transport", "UnaryGRPC", "MetricsPort", "NodeEndpoints", "Adversary", nio, nioPosix]),
         .testTarget(
             name: "IntegrationTests",
             dependencies: [
-                "Bytes", "Files", "Transport", "UnaryGRPC", "Raft", "KeyModel", "ClientAPI", "KeyCrypto", "Audit",
-                "Topology", "Identity", "Authority", "LocalDeployment", "Verification", "Storage", "KeyReplication",
-                "KubernetesKMS", "ClavigerClient", "FederationHarness", "Adversary", "TestSupport", nio, nioPosix,
-                protobuf, crypto, "TraceContext",
+                "Adversary", "Audit", "Authority", "Bytes", "ClavigerClient", "ClientAPI", "FederationHarness", "Files",
+                "Identity", "KeyCrypto", "KeyModel", "KeyReplication", "KubernetesKMS", "LocalDeployment", "Raft",
+                "Storage", "TestSupport", "Topology", "TraceContext", "Transport", "UnaryGRPC", "Verification", crypto,
+                nio, nioPosix, protobuf,
             ],
             exclude: ["interop"]),
-        .testTarget(name: "KubernetesRewriteTests", dependencies: ["KubernetesRewrite", "StrictJSON"]),
-        .testTarget(name: "RecoveryPlanningTests", dependencies: ["KeyModel", "RecoveryPlanning"]),
-        .testTarget(
-            name: "SimulationTests",
-            dependencies: ["Raft", "KeyModel", "Audit", "Simulation", "TestSupport", "InMemoryTables"],
-            exclude: ["pinned-seeds.json"]),
-        .testTarget(name: "FuzzingTests", dependencies: ["Adversary", "Fuzzing"], exclude: ["Corpus"]),
-        .testTarget(
-            name: "ChaosTests",
+        .target(
+            name: "Simulation",
             dependencies: [
-                "CChaos", "CFaultPage", "Files", "KeyModel", "KeyCrypto", "Topology", "LocalDeployment", "Verification",
-                "Simulation", "FederationHarness", "Chaos", "TestSupport",
+                "Addressing", "Audit", "Bytes", "CCrashDisk", "Cluster", "DataKeyCaching", "KeyCrypto", "KeyModel",
+                "KeyReplication", "Peering", "Raft", "RecoveryPlanning", "Sovereignty", "Storage", "Wire",
             ]),
+
+        // MARK: Tests/Rules
+
+        // Whether the reference pages of the documentation are true.
         .testTarget(
-            name: "AWSKMSTests",
+            name: "ReferenceTests",
             dependencies: [
-                "AWSKMS", "FailoverProxy", "HTTPEndpoints", "HTTPFormats", "KeyModel", "Serving", "StrictJSON",
-                "HTTPServer", "Transport", nioHTTP1,
+                "Compliance", "DatabaseServing", "Files", "KeyModel", "KubernetesKMS", "PolicyText", "Sealing",
+                "TestSupport", "Topology", "YAMLGuard",
             ]),
-        .testTarget(name: "VaultAPITests", dependencies: ["HTTPFormats", "KeyModel", "VaultAPI", nioHTTP1]),
-        .testTarget(name: "PolicyTextTests", dependencies: ["KeyModel", "PolicyText", "TestSupport"]),
+        .testTarget(name: "TidyTests", dependencies: ["TestSupport"]),
+
+        // MARK: Tests/Units
+
+        .testTarget(name: "AddressingTests", dependencies: ["Addressing"]),
         .testTarget(
             name: "AdministrationTests",
             dependencies: ["Administration", "ClientAPI", "KeyModel", "PolicyText", "Verification"]),
         .testTarget(
-            name: "BackupJobsTests",
-            dependencies: [
-                "Administration", "Backup", "BackupJobs", "Bytes", "ClientAPI", "KeyCrypto", "KeyModel",
-                "ObjectStorage", "RecoveryPlanning", "TestSupport", "HistoryMessages",
-            ]),
+            name: "AdversaryTests",
+            dependencies: ["Adversary", "MetricsPort", "NodeEndpoints", "Transport", "UnaryGRPC", nio, nioPosix]),
         .testTarget(
             name: "AuditExportTests",
             dependencies: [
                 "Administration", "AuditExport", "AuditFormats", "ClientAPI", "Files", "ProgramSupport", "TestSupport",
                 nioHTTP1,
             ]),
+        .testTarget(
+            name: "AuditTests",
+            dependencies: ["Audit", "KeyCrypto", "KeyModel", "SQLite", "Telemetry", "TestSupport", "TraceContext"]),
+        .testTarget(
+            name: "AuthorityTests",
+            dependencies: ["Authority", "Files", "Identity", "TestSupport", "Topology", asn1, x509]),
+        .testTarget(
+            name: "AWSKMSTests",
+            dependencies: [
+                "AWSKMS", "FailoverProxy", "HTTPEndpoints", "HTTPFormats", "HTTPServer", "KeyModel", "Serving",
+                "StrictJSON", "Transport", nioHTTP1,
+            ]),
+        .testTarget(
+            name: "BackupJobsTests",
+            dependencies: [
+                "Administration", "Backup", "BackupJobs", "Bytes", "ClientAPI", "HistoryMessages", "KeyCrypto",
+                "KeyModel", "ObjectStorage", "RecoveryPlanning", "TestSupport",
+            ]),
+        .testTarget(name: "BackupTests", dependencies: ["Backup", "KeyCrypto", "TestSupport"]),
+        .testTarget(name: "BytesTests", dependencies: ["Bytes"]),
+        .testTarget(
+            name: "ChaosTests",
+            dependencies: [
+                "CChaos", "CFaultPage", "Chaos", "FederationHarness", "Files", "KeyCrypto", "KeyModel",
+                "LocalDeployment", "Simulation", "TestSupport", "Topology", "Verification",
+            ]),
+        .testTarget(
+            name: "ClusterTests", dependencies: ["Cluster", "Peering", "Raft", "Storage", "TestSupport", "Wire"]),
+        .testTarget(
+            name: "ComplianceTests",
+            dependencies: ["Compliance", "KeyCrypto", "KeyModel", "Sovereignty", "TestSupport", "YAMLGuard"]),
         .testTarget(name: "ConsoleServerTests", dependencies: ["ClientAPI", "ConsoleServer", protobuf]),
+        .testTarget(name: "DatabasePasswordsTests", dependencies: ["Bytes", "DatabasePasswords"]),
         .testTarget(
             name: "DatabaseServingTests",
             dependencies: [
                 "ClientAPI", "DatabasePasswords", "DatabaseServing", "StrictJSON", "Telemetry", "YAMLGuard", logging,
             ]),
-        .testTarget(name: "YAMLGuardTests", dependencies: ["YAMLGuard"]),
-        // Whether the reference pages of the documentation are true.
         .testTarget(
-            name: "ReferenceTests",
+            name: "DataKeyCachingTests",
+            dependencies: ["ClavigerClient", "ClientAPI", "DataKeyCaching", "StreamEncryption", "TestSupport"]),
+        .testTarget(
+            name: "FederationHarnessTests",
             dependencies: [
-                "Files", "KeyModel", "YAMLGuard", "Topology", "Sealing", "KubernetesKMS", "TestSupport",
-                "PolicyText", "DatabaseServing", "Compliance",
+                "Authority", "Chaos", "ClientAPI", "FederationHarness", "Identity", "KeyModel", "KubernetesKMS",
+                "TestSupport", "Topology", "Transport", "UnaryGRPC", nio, nioPosix, protobuf,
             ]),
-        .testTarget(name: "TidyTests", dependencies: ["TestSupport"]),
+        .testTarget(name: "FilesTests", dependencies: ["Files", "TestSupport"]),
+        .testTarget(name: "FuzzingTests", dependencies: ["Adversary", "Fuzzing"], exclude: ["Corpus"]),
+        .testTarget(
+            name: "HTTPServerTests",
+            dependencies: [
+                "Addressing", "HTTPServer", "TestSupport", "Transport", nio, nioEmbedded, nioHTTP1, nioPosix, nioSSL,
+            ]),
+        .testTarget(
+            name: "IdentityTests",
+            dependencies: ["Authority", "Files", "Identity", "TestSupport", "Topology", asn1, x509]),
+        .testTarget(name: "KeyCryptoTests", dependencies: ["Bytes", "KeyCrypto", "TestSupport", crypto]),
+        .testTarget(name: "KeyModelTests", dependencies: ["InMemoryTables", "KeyModel", "Raft", "Sovereignty"]),
+        .testTarget(
+            name: "KeyOperationsTests",
+            dependencies: [
+                "AccessOperations", "Audit", "AuditOperations", "Backup", "Bytes", "Cluster", "Compliance",
+                "ComplianceOperations", "DrillOperations", "EpochOperations", "FederationOperations", "Identity",
+                "InMemoryTables", "KeyCrypto", "KeyModel", "KeyOperations", "KeyReplication", "LeaseOperations",
+                "LoginOperations", "MountOperations", "Peering", "PolicyText", "Raft", "RecoveryOperations",
+                "RemnantOperations", "ServiceCore", "SQLite", "Storage", "TestSupport", "Topology", "TraceContext",
+                "Wire", logging,
+            ]),
+        .testTarget(
+            name: "KeyReplicationTests",
+            dependencies: [
+                "Addressing", "Bytes", "Cluster", "Identity", "InMemoryTables", "KeyModel", "KeyReplication", "Peering",
+                "Raft", "Sovereignty", "Storage",
+            ]),
+        .testTarget(
+            name: "KubernetesKMSTests",
+            dependencies: [
+                "Addressing", "Authority", "ClientAPI", "Identity", "KubernetesKMS", "Telemetry", "TestSupport",
+                "Topology", "Transport", "UnaryGRPC", "YAMLGuard", crypto, logging, nio, nioPosix, protobuf,
+            ],
+            exclude: ["interop"]),
+        .testTarget(name: "KubernetesRewriteTests", dependencies: ["KubernetesRewrite", "StrictJSON"]),
+        .testTarget(
+            name: "LocalDeploymentTests",
+            dependencies: ["Authority", "Files", "Identity", "LocalDeployment", "TestSupport", "Topology"]),
+        .testTarget(
+            name: "NodeEndpointsTests",
+            dependencies: [
+                "AccessOperations", "Audit", "Backup", "ClientAPI", "Cluster", "EpochOperations",
+                "FederationOperations", "KeyCrypto", "KeyModel", "KeyOperations", "KeyReplication", "MetricsPort",
+                "NodeEndpoints", "Peering", "PolicyText", "Raft", "RemnantOperations", "ServiceCore", "Serving",
+                "Sovereignty", "Storage", "Telemetry", "TestSupport", "Transport", "UnaryGRPC", "Wire", logging, nio,
+                nioPosix, protobuf,
+            ]),
+        .testTarget(
+            name: "ObjectStorageTests", dependencies: ["Files", "ObjectStorage", "RequestSigning", "TestSupport"]),
+        .testTarget(
+            name: "PeeringTests",
+            dependencies: [
+                "Addressing", "Peering", "Raft", "Telemetry", "TestSupport", "Wire", logging, nio, nioPosix, nioSSL,
+                nioTLS,
+            ]),
+        .testTarget(name: "PolicyTextTests", dependencies: ["KeyModel", "PolicyText", "TestSupport"]),
+        .testTarget(
+            name: "ProgramSupportTests",
+            dependencies: ["Backup", "Compliance", "ProgramSupport", "Telemetry", "Topology", arguments]),
+        .testTarget(name: "RaftTests", dependencies: ["Raft", "Simulation", "TestSupport"], exclude: ["scenarios"]),
+        .testTarget(name: "RecoveryPlanningTests", dependencies: ["KeyModel", "RecoveryPlanning"]),
+        .testTarget(
+            name: "SealingTests",
+            dependencies: ["Addressing", "Files", "KeyCrypto", "Sealing", "TestSupport", "YAMLGuard"]),
+        .testTarget(
+            name: "SimulationTests",
+            dependencies: ["Audit", "InMemoryTables", "KeyModel", "Raft", "Simulation", "TestSupport"],
+            exclude: ["pinned-seeds.json"]),
+        .testTarget(name: "SQLiteTests", dependencies: ["SQLite", "TestSupport"]),
+        .testTarget(name: "StorageTests", dependencies: ["CPlatform", "Raft", "Storage", "TestSupport"]),
+        .testTarget(name: "StreamEncryptionTests", dependencies: ["Bytes", "StreamEncryption", "TestSupport"]),
+        .testTarget(name: "TelemetryTests", dependencies: ["Telemetry", logging]),
+        .testTarget(name: "TimeFormatsTests", dependencies: ["TimeFormats"]),
+        .testTarget(name: "TopologyTests", dependencies: ["Files", "Sovereignty", "TestSupport", "Topology"]),
+        .testTarget(
+            name: "TransportTests",
+            dependencies: ["Addressing", "TestSupport", "Transport", nio, nioEmbedded, nioPosix]),
+        .testTarget(name: "TTLVTests", dependencies: ["Adversary", "Bytes", "TestSupport", "TTLV"]),
+        .testTarget(
+            name: "UnaryGRPCTests",
+            dependencies: [
+                "ClientAPI", "TestSupport", "TraceContext", "Transport", "UnaryGRPC", nio, nioHPACK, nioHTTP2, nioPosix,
+                nioSSL, protobuf,
+            ],
+            exclude: ["interop"]),
+        .testTarget(name: "VaultAPITests", dependencies: ["HTTPFormats", "KeyModel", "VaultAPI", nioHTTP1]),
+        .testTarget(
+            name: "VerificationTests",
+            dependencies: ["Files", "Sovereignty", "TestSupport", "Topology", "Verification"]),
+        .testTarget(name: "WireTests", dependencies: ["Bytes", "Raft", "Wire"]),
+        .testTarget(name: "YAMLGuardTests", dependencies: ["YAMLGuard"]),
     ],
     swiftLanguageModes: [.v6],
     cxxLanguageStandard: .cxx17
@@ -736,24 +750,22 @@ let package = Package(
 // The folder of each target. An arrow between rooms points to one that stands above it here.
 let rooms: KeyValuePairs = [
     "Sources/Support": [
-        "Addressing", "Bytes", "CPlatform", "CSQLite", "CYAML", "Files", "HTTPClient", "HTTPServer", "ObjectStorage",
-        "ProgramSupport", "RequestSigning", "SQLite", "StrictJSON", "Telemetry", "TimeFormats", "Transport",
-        "UnaryGRPC", "YAMLGuard", "MetricsPort", "TTLV", "KMIPClient", "CTLSChains", "CMariaDB", "CPostgreSQL",
-        "TraceContext",
+        "Addressing", "Bytes", "CMariaDB", "CPlatform", "CPostgreSQL", "CSQLite", "CTLSChains", "CYAML", "Files",
+        "HTTPClient", "HTTPServer", "KMIPClient", "MetricsPort", "ObjectStorage", "ProgramSupport", "RequestSigning",
+        "SQLite", "StrictJSON", "Telemetry", "TimeFormats", "TraceContext", "Transport", "TTLV", "UnaryGRPC",
+        "YAMLGuard",
     ],
     "Sources/Federation": ["Authority", "Identity", "LocalDeployment", "Sovereignty", "Topology", "Verification"],
-    "Sources/Consensus": ["CRocksDB", "Cluster", "Peering", "Raft", "Storage", "Wire"],
+    "Sources/Consensus": ["Cluster", "CRocksDB", "Peering", "Raft", "Storage", "Wire"],
     "Sources/Keys": [
-        "Audit", "AuditFormats", "Backup", "CGFShare", "Compliance", "COpenSSL", "CPKCS11", "KeyCrypto", "KeyModel",
-        "KeyFormats", "KeyReplication", "Sealing", "StreamEncryption", "DatabasePasswords", "DataKeyCaching",
-        "PolicyText", "RecoveryPlanning",
+        "Audit", "AuditFormats", "Backup", "CGFShare", "Compliance", "COpenSSL", "CPKCS11", "DatabasePasswords",
+        "DataKeyCaching", "KeyCrypto", "KeyFormats", "KeyModel", "KeyReplication", "PolicyText", "RecoveryPlanning",
+        "Sealing", "StreamEncryption",
     ],
     "Sources/Services": [
-        "DrillOperations",
-        "AccessOperations", "AuditOperations", "ComplianceOperations", "EpochOperations", "FederationOperations",
-        "KeyOperations", "LoginOperations", "MountOperations", "RecoveryOperations", "RemnantOperations",
-        "SecretOperations", "ServiceCore",
-        "TransitOperations", "LeaseOperations",
+        "AccessOperations", "AuditOperations", "ComplianceOperations", "DrillOperations", "EpochOperations",
+        "FederationOperations", "KeyOperations", "LeaseOperations", "LoginOperations", "MountOperations",
+        "RecoveryOperations", "RemnantOperations", "SecretOperations", "ServiceCore", "TransitOperations",
     ],
     "Sources/Messages": ["ClientMessages", "Enrollment", "HistoryMessages", "HTTPFormats", "SealControl"],
     "Sources/Clients": ["ClavigerClient", "ClientAPI", "ClientSigning"],
@@ -769,8 +781,8 @@ let rooms: KeyValuePairs = [
     "Sources/Programs": ["claviger", "claviger-database", "claviger-kms-plugin", "clavigerd"],
     "Tests/Harness": ["EtcdClient", "FederationHarness", "InMemoryTables", "TestSupport"],
     "Tests/Proof": [
-        "Adversary", "CChaos", "CCrashDisk", "CFaultPage", "CFaults", "CFuzzer", "Chaos", "Fuzzing", "IntegrationTests",
-        "Simulation", "claviger-bench", "claviger-chaos", "claviger-demo", "claviger-fuzz", "claviger-sim",
+        "Adversary", "CChaos", "CCrashDisk", "CFaultPage", "CFaults", "CFuzzer", "Chaos", "claviger-bench",
+        "claviger-chaos", "claviger-demo", "claviger-fuzz", "claviger-sim", "Fuzzing", "IntegrationTests", "Simulation",
     ],
     "Tests/Rules": ["ReferenceTests", "TidyTests"],
 ]
