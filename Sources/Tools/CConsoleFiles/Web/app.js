@@ -4,6 +4,7 @@ import { messageOf } from "./lib/format.js";
 import { startRouter, stopRouter } from "./lib/router.js";
 import { loadSession, trustDomain } from "./lib/session.js";
 import { badge, button, icon } from "./lib/ui.js";
+import { pages } from "./navigation.js";
 
 /** @param {string} [reason] */
 function showLogin(reason) {
@@ -27,7 +28,7 @@ function showLogin(reason) {
 }
 
 async function logOut() {
-  // A page that went on asking would be refused.
+  // Stop the page first, because the console refuses its calls after the logout.
   stopRouter();
   // The tab forgets its token even if the console has stopped.
   await call("logout").catch(() => undefined);
@@ -48,14 +49,15 @@ async function start(code) {
     if (code) await logIn(code);
     if (!hasToken()) return showLogin();
     const { principal, jurisdictions } = await loadSession();
+    const nameInDomain = principal.replace(/^spiffe:\/\/[^/]*\//, "");
     fill(byId("domain"), trustDomain());
     fill(
       byId("account"),
       jurisdictions.length > 0 && badge("lock", `Under ${jurisdictions.join(" + ")}`),
-      h("span", { class: "principal", title: principal }, principal.replace(/^spiffe:\/\/[^/]*\//, "")),
+      h("span", { class: "principal", title: principal }, nameInDomain),
       button("Log out", logOut, "quiet"),
     );
-    startRouter();
+    startRouter(pages);
   } catch (error) {
     showLogin(messageOf(error));
   }

@@ -2,7 +2,7 @@
  * The pages, in the order of the navigation. The page NAME has the URL /NAME and the module pages/NAME.js. The first
  * one is also at /.
  *
- * @type {{name: string, title: string, load: () => Promise<import("./lib/router.js").PageModule>}[]}
+ * @type {import("./lib/router.js").PageEntry[]}
  */
 export const pages = [
   // Each page has one line.

@@ -1,6 +1,5 @@
 /** Shows the page that the URL names. All that a page needs after a reload is in the URL's query. */
 
-import { pages } from "../navigation.js";
 import { onNotice } from "./api.js";
 import { byId, fill, h } from "./dom.js";
 import { sentence } from "./format.js";
@@ -14,8 +13,11 @@ import { errorState, notice } from "./ui.js";
  * @property {AbortSignal} signal is aborted when the page is left
  */
 /** @typedef {{render: (page: Page) => void | Promise<void>}} PageModule */
+/** @typedef {{name: string, title: string, load: () => Promise<PageModule>}} PageEntry */
 /** @typedef {Record<string, string | number | null | undefined>} Query */
 
+/** @type {PageEntry[]} */
+let pages = [];
 /** @type {AbortController | undefined} */
 let current;
 let shownURL = "";
@@ -52,11 +54,16 @@ export function rememberQuery(changes) {
 /** Shows the page anew, as after a change. */
 export function refresh() {
   void show(false);
-  // The element that had the focus is gone.
+  // Showing the page anew has removed the element that had the focus.
   byId("page").focus({ preventScroll: true });
 }
 
-export function startRouter() {
+/**
+ * Shows the page of the present URL. The caller supplies the pages, because they import this module.
+ * @param {PageEntry[]} entries in the order of the navigation; the first is shown if the URL names none
+ */
+export function startRouter(entries) {
+  pages = entries;
   void show(false);
 }
 
@@ -105,7 +112,8 @@ addEventListener("popstate", () => {
 addEventListener("click", (event) => {
   const link = event.target instanceof Element ? event.target.closest("a") : null;
   const wantsNewTab = event.ctrlKey || event.metaKey || event.shiftKey || event.altKey;
-  if (!current || !link?.getAttribute("href")?.startsWith("/") || wantsNewTab) return;
+  const leadsToPage = link?.getAttribute("href")?.startsWith("/");
+  if (!current || !link || !leadsToPage || wantsNewTab) return;
   event.preventDefault();
   navigate(link.pathname + link.search);
 });
