@@ -19,7 +19,7 @@ from botocore.awsrequest import AWSRequest
 from botocore.config import Config
 from botocore.credentials import Credentials
 from botocore.exceptions import ClientError
-from guide_snippets import snippets
+from page_blocks import snippets
 
 from local_federation import ROOT, Federation, Result, Server
 from local_federation.commands import run_command

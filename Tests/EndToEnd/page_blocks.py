@@ -1,4 +1,4 @@
-"""Reads the commands of a page of the manual, and compares the output that it shows with real output.
+"""Reads the blocks of the manual's pages, so that tests run what readers copy, and compares shown with real output.
 
 A block marked `sh` has commands. The blocks marked `text` after it have their output. A line of commands that ends in
 `# exits with N` must fail with that code.
@@ -6,7 +6,7 @@ A block marked `sh` has commands. The blocks marked `text` after it have their o
 
 import re
 import textwrap
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 
 from local_federation import ROOT
@@ -23,6 +23,15 @@ VARYING = (
 _OMISSION = r"\s*\.\.\.\s*"
 _SPACING = r"\s+"
 _HEADING_OR_BLOCK = re.compile(r"^#+ ([^\n]*)$|^ *```(\w*)\n(.*?)^ *```$", re.MULTILINE | re.DOTALL)
+
+
+@dataclass(frozen=True)
+class _Block:
+    """A fenced block without its indentation, and the nearest heading above it."""
+
+    heading: str
+    language: str
+    text: str
 
 
 @dataclass
@@ -42,16 +51,34 @@ class Step:
 def steps(page: str, *headings: str) -> list[Step]:
     """Returns the steps of a page such as `guides/aliases.md`, or only those directly below the headings."""
     found: list[Step] = []
-    heading = ""
-    for title, language, block in _HEADING_OR_BLOCK.findall((ROOT / "docs" / page).read_text(encoding="utf-8")):
-        heading = title or heading
-        if language == "sh":
-            found.append(Step(heading, textwrap.dedent(block)))
-        elif language == "text" and found and found[-1].heading == heading:
-            found[-1].shown += textwrap.dedent(block)
+    for block in _blocks(page):
+        if block.language == "sh":
+            found.append(Step(block.heading, block.text))
+        elif block.language == "text" and found and found[-1].heading == block.heading:
+            found[-1].shown += block.text
+    if not headings:
+        return found
     for wanted in headings:
         assert any(step.heading == wanted for step in found), f"{page} has no `sh` block below {wanted!r}"
-    return [step for wanted in headings for step in found if step.heading == wanted] if headings else found
+    return [step for wanted in headings for step in found if step.heading == wanted]
+
+
+def snippets(guide: str, heading: str) -> list[str]:
+    """Returns the blocks of code directly below a heading of a guide such as `aliases.md`, without their output."""
+    return [block.text for block in _blocks_below(guide, heading) if block.language != "text"]
+
+
+def shown_output(guide: str, heading: str) -> str:
+    """Returns the output that a guide shows directly below a heading, whatever the language of its code."""
+    return "".join(block.text for block in _blocks_below(guide, heading) if block.language == "text")
+
+
+def substituted(text: str, replacements: dict[str, object]) -> str:
+    """Puts a test's addresses and paths in place of the guide's. Each of those must occur."""
+    for old, new in replacements.items():
+        assert old in text, f"the snippet lacks {old}"
+        text = text.replace(old, str(new))
+    return text
 
 
 def missing_lines(shown: str, printed: str, varying: Sequence[str] = ()) -> list[str]:
@@ -73,6 +100,21 @@ def missing_lines(shown: str, printed: str, varying: Sequence[str] = ()) -> list
 def assert_shown(shown: str, printed: str, varying: Sequence[str] = ()) -> None:
     missing = missing_lines(shown, printed, varying)
     assert not missing, "The page shows these lines:\n{}\nbut this was printed:\n{}".format("\n".join(missing), printed)
+
+
+def _blocks(page: str) -> Iterator[_Block]:
+    heading = ""
+    for title, language, text in _HEADING_OR_BLOCK.findall((ROOT / "docs" / page).read_text(encoding="utf-8")):
+        if title:
+            heading = title
+        else:
+            yield _Block(heading, language, textwrap.dedent(text))
+
+
+def _blocks_below(guide: str, heading: str) -> list[_Block]:
+    found = [block for block in _blocks(f"guides/{guide}") if block.heading == heading]
+    assert found, f"{guide} has no block below {heading!r}"
+    return found
 
 
 def _pattern_of(line: str, varying: Sequence[str]) -> str:

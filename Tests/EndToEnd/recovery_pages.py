@@ -1,12 +1,11 @@
 """Plays the commands of the manual's pages about disasters as they are printed."""
 
 import re
-import textwrap
 from collections.abc import Iterator
 from contextlib import contextmanager
 
 from disasters import APP, create_key, insist, issue, name_custodians
-from page_blocks import Step, steps
+from page_blocks import Step, snippets, steps
 from page_reader import Reader
 
 from local_federation import ROOT, Federation, Result
@@ -14,8 +13,8 @@ from local_federation.federation import TRUST_DOMAIN
 
 LATE = "eu/acme/late"
 THIEF = f"spiffe://{TRUST_DOMAIN}/workload/thief"
-# The IDs of backups and remnants, places in a log, and the nodes of `start_with_learners`.
-VARYING = (r"\d{8}T\d{9}Z", r"(?:entry|term) \d+", r"^\d+(?=\s)", r"\bus-\d\b")
+# Places in a log, and the nodes of `start_with_learners`.
+VARYING = (r"(?:entry|term) \d+", r"^\d+(?=\s)", r"\bus-\d\b")
 # A person answers the question, and waits the five seconds that `placement recover` asks for.
 OPERATOR = """
 claviger() {
@@ -44,10 +43,9 @@ def section(page: str, heading: str) -> str:
 
 def commands(page: str, heading: str) -> list[str]:
     """The lines of the blocks under a heading, without their output."""
-    found = re.findall(r"^ *```(\w*)\n(.*?)^ *```$", section(page, heading), re.MULTILINE | re.DOTALL)
-    blocks = [block for language, block in found if language != "text"]
-    assert blocks, f"{page}.md has no commands under '{heading}'"
-    return [line for block in blocks for line in textwrap.dedent(block).replace("\\\n", "").splitlines()]
+    code = "".join(snippets(f"{page}.md", heading))
+    assert code, f"{page}.md has no commands under '{heading}'"
+    return code.replace("/srv/claviger", "srv").replace("\\\n", "").splitlines()
 
 
 def play(federation: Federation, lines: list[str], code: int = 0, **variables: object) -> Result:

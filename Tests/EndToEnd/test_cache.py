@@ -12,7 +12,7 @@ from datetime import datetime, timedelta
 import pytest
 from cache_site import OPERATING, Sidecar, wrapped_data_key
 from grpc_calls import Connection, search
-from guide_snippets import snippets
+from page_blocks import snippets
 from plugin_probes import get
 
 from local_federation import wait_for

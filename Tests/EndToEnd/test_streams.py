@@ -18,7 +18,7 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from guide_snippets import snippets
+from page_blocks import snippets
 
 from local_federation import Federation
 from local_federation.commands import Result

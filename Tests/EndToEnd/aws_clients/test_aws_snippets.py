@@ -8,8 +8,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 from aws_site import HOLDERS, AWSSite, snippet, three_nodes
-from guide_snippets import shown_output
-from page_blocks import assert_shown
+from page_blocks import assert_shown, shown_output
 from page_reader import Reader
 
 from local_federation import ROOT, Federation, Server, wait_for

@@ -5,7 +5,7 @@ import shutil
 
 import pytest
 from aws_site import AWSSite, snippet, three_nodes
-from guide_snippets import shown_output
+from page_blocks import shown_output
 
 from local_federation import ROOT, Server
 from local_federation.ports import listens

@@ -15,7 +15,7 @@ from pathlib import Path
 from typing import Any, Self
 
 import pytest
-from guide_snippets import snippets, substituted
+from page_blocks import snippets, substituted
 
 from local_federation import ROOT, Ports, Result, RunError, Server, wait_for
 from local_federation.commands import run_command

@@ -6,7 +6,7 @@ from concurrent.futures import ThreadPoolExecutor
 import pytest
 from database_servers import ENGINES, GUIDE, PostgreSQL, needs_databases
 from database_site import Account, Shop, role
-from guide_snippets import snippets, substituted
+from page_blocks import snippets, substituted
 
 from local_federation import Server, wait_for
 

@@ -5,7 +5,7 @@ import re
 import pytest
 from database_servers import ENGINES, RUNNING_GUIDE, MariaDB, NewestPostgreSQL, PostgreSQL, needs_databases
 from database_site import SECRET, Shop, role
-from guide_snippets import snippets
+from page_blocks import snippets
 
 from local_federation import wait_for
 

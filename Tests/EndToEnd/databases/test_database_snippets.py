@@ -6,7 +6,7 @@ import re
 import pytest
 from database_servers import GUIDE, POSTGRESQLS, ROTATION_GUIDE, RUNNING_GUIDE, UNPACKED, PostgreSQL, needs_databases
 from database_site import Shop
-from guide_snippets import snippets
+from page_blocks import snippets
 from vault_reader import reader_with_token
 
 from local_federation import ROOT, wait_for

@@ -8,11 +8,9 @@ from contextlib import ExitStack, contextmanager
 import page_reader
 import pytest
 from aws_site import HOLDERS, AWSSite
-from guide_snippets import shown_output, substituted
-from guide_snippets import snippets as guide_snippets
 from kmip_programs import BAO, HAPROXY, MONGOD, PYTHON, environment, needs_clients
 from kmip_site import KMIPSite
-from page_blocks import steps
+from page_blocks import shown_output, snippets, steps, substituted
 
 from local_federation import ROOT, Federation, Server, wait_for
 from local_federation.commands import run_command
@@ -21,10 +19,6 @@ pytestmark = needs_clients
 
 TOPOLOGY = ROOT / "topology/local.yaml"
 PRODUCTS = "kmip-clients.md"
-
-
-def snippets(heading):
-    return guide_snippets(PRODUCTS, heading)
 
 
 def is_listening(port):
@@ -67,7 +61,7 @@ class Reader:
             replacements[f"127.0.0.1:{5696 + number} port 770{number}"] = (
                 f"{self.site.endpoint(node)} port {http_ports[node]}"
             )
-        text = substituted(*guide_snippets("haproxy.md", "For KMIP"), replacements)
+        text = substituted(*snippets("haproxy.md", "For KMIP"), replacements)
         (self.folder / "haproxy.cfg").write_text(f"global\n    maxconn 100\n{text}")
         with self.server(HAPROXY, "-db", "-f", "haproxy.cfg", port=self.port):
             yield
@@ -127,7 +121,7 @@ def test_a_key_is_fetched_destroyed_and_brought_back(shell):
 
 def test_mongodb_opens_old_fields_after_the_loss_of_a_region(reader):
     port = reader.federation.ports.reserve()
-    delegated = substituted(*snippets("MongoDB's field encryption"), {"27017": port})
+    delegated = substituted(*snippets(PRODUCTS, "MongoDB's field encryption"), {"27017": port})
     fetching = substituted(delegated, {'{"delegated": True}': "{}", "4111 1111": "5555 4444"})
     (reader.folder / "mongo").mkdir()
     with reader.server(MONGOD, "--dbpath=mongo", "--bind_ip=127.0.0.1", f"--port={port}", "--nounixsocket", port=port):
@@ -138,7 +132,7 @@ def test_mongodb_opens_old_fields_after_the_loss_of_a_region(reader):
 
 
 def test_openbao_unseals_after_the_loss_of_a_region_and_not_with_a_disabled_key(shell, reader):
-    _, seal = snippets("OpenBao's seal")
+    _, seal = snippets(PRODUCTS, "OpenBao's seal")
     [line] = [line for line in shell.play(f"guides/{PRODUCTS}").splitlines() if line.startswith("kmip id")]
     port = reader.federation.ports.reserve()
     configuration = substituted(seal, {"KMIP-ID": line.split()[-1], ":5697": f":{reader.port}"})

@@ -7,8 +7,7 @@ from pathlib import Path
 
 import pytest
 import yaml
-from guide_snippets import shown_output
-from page_blocks import assert_shown, steps
+from page_blocks import assert_shown, shown_output, steps
 
 from kubernetes_demo.api_server import APIServer
 from kubernetes_demo.etcd import Etcd

@@ -10,8 +10,8 @@ import pytest
 from cryptography.hazmat.primitives import hashes, serialization
 from cryptography.hazmat.primitives.asymmetric import ec, padding, rsa, utils
 from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption, PrivateFormat
-from guide_snippets import snippets
 from key_site import MESSAGE, KeySite
+from page_blocks import snippets
 
 from local_federation import Federation
 

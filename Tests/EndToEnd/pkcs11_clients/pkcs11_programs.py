@@ -10,8 +10,7 @@ from contextlib import contextmanager
 from pathlib import Path
 
 import pytest
-from guide_snippets import snippets
-from page_blocks import assert_shown, steps
+from page_blocks import assert_shown, snippets, steps
 from pkcs11_site import LIBRARY, Token
 
 from local_federation import ROOT, Result, Server, wait_for

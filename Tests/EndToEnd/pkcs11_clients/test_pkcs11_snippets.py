@@ -9,8 +9,7 @@ from conftest import start
 from cryptography import x509
 from cryptography.hazmat.primitives import hashes, serialization
 from cryptography.hazmat.primitives.asymmetric import padding
-from guide_snippets import snippets
-from page_blocks import steps
+from page_blocks import snippets, steps
 from pkcs11_host import Number, Room
 from pkcs11_programs import PROGRAMS, Reader, Website, needs_programs
 from pkcs11_site import CKM, CKO, PIN, Host, Token, verify_ecdsa

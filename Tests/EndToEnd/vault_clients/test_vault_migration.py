@@ -9,7 +9,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 from aws_site import three_nodes
-from guide_snippets import substituted
+from page_blocks import substituted
 from page_reader import Reader
 from vault_guide import needs_clients, reader_variables, snippets
 from vault_servers import HashiCorpVault, OpenBao

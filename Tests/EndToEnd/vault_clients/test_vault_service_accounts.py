@@ -5,7 +5,7 @@ from dataclasses import dataclass
 import pytest
 import yaml
 from aws_site import three_nodes
-from guide_snippets import substituted
+from page_blocks import substituted
 from page_reader import Reader
 from vault_guide import PROXY_IN_GUIDE, needs_clients, reader_variables, snippets, supervised
 from vault_reader import reader_with_token

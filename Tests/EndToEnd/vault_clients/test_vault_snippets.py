@@ -8,8 +8,7 @@ from contextlib import contextmanager
 
 import pytest
 from aws_site import three_nodes
-from guide_snippets import substituted
-from page_blocks import steps
+from page_blocks import steps, substituted
 from vault_guide import PROXY_IN_GUIDE, needs_clients, reader_variables, snippets, supervised
 from vault_logins import Signer, issuer_server
 from vault_reader import reader_with_token

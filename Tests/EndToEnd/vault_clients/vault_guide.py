@@ -4,7 +4,7 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from typing import Any
 
-import guide_snippets
+import page_blocks
 import pytest
 from vault_site import Caller
 
@@ -18,7 +18,7 @@ needs_clients = pytest.mark.skipif(
 
 
 def snippets(heading: str, page: str = "vault-clients.md") -> list[str]:
-    return guide_snippets.snippets(page, heading)
+    return page_blocks.snippets(page, heading)
 
 
 def reader_variables(caller: Caller) -> dict[str, str]:

@@ -4,13 +4,13 @@ import re
 import shlex
 
 from backup_site import serving_bucket
-from guide_snippets import shown_output
+from page_blocks import shown_output
 
 from local_federation import ROOT
 
 JOBS = "guides/jobs.md"
-# The name of a backup, and the figures that depend on the length of the log.
-SIZES = r"\b\d{8}T\d{9}Z\b|\bentry \d+|\b\d+ bytes|\b\d+ of \d+ chunks|\ball \d+ chunks"
+# The figures that depend on the length of the log.
+SIZES = r"\bentry \d+|\b\d+ bytes|\b\d+ of \d+ chunks|\ball \d+ chunks"
 
 
 def test_backups_are_made_and_a_new_custodian_wipes_her_shares(reader):

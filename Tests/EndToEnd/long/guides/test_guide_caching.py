@@ -3,7 +3,7 @@
 import sys
 
 import pytest
-from guide_snippets import snippets
+from page_blocks import snippets
 
 from local_federation import ROOT
 

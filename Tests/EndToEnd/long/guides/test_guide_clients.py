@@ -7,8 +7,7 @@ from collections.abc import Iterator
 
 import pytest
 from disasters import WEST, at, insist
-from guide_snippets import substituted
-from page_blocks import steps
+from page_blocks import steps, substituted
 from page_reader import Reader
 
 from local_federation import ROOT

@@ -3,8 +3,7 @@
 import json
 import shlex
 
-from guide_snippets import shown_output
-from page_blocks import missing_lines, steps
+from page_blocks import missing_lines, shown_output, steps
 
 from local_federation import Server
 

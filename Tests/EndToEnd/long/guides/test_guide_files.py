@@ -3,7 +3,7 @@
 import sys
 
 import pytest
-from guide_snippets import snippets
+from page_blocks import snippets
 
 PROGRAMS = {"open_stream.py": "With Tink", "open_message.py": "With HKDF and AES-GCM"}
 

@@ -2,7 +2,7 @@
 
 import sys
 
-from guide_snippets import snippets
+from page_blocks import snippets
 
 
 def test_the_guides_print_what_they_show(reader):
