@@ -21,7 +21,7 @@ _BUGS_IN_A_GROUP = 20
 # The layers of `claviger-sim mutants` run these targets.
 LAYERS = (
     *("claviger-sim", "RaftTests", "WireTests", "StorageTests", "ClusterTests"),
-    *("KeyModelTests", "KeyReplicationTests", "KeyOperationsTests"),
+    *("KeyModelTests", "KeyReplicationTests", "FederationOperationsTests", "KeyOperationsTests"),
 )
 _CORPUS = "Tests/Units/FuzzingTests/Corpus"
 

@@ -1,48 +1,46 @@
-import AccessOperations
-import Audit
+package import AccessOperations
+package import Audit
 import Backup
-import Cluster
-import EpochOperations
-import FederationOperations
+package import Cluster
+package import EpochOperations
+package import FederationOperations
 import Foundation
 import InMemoryTables
-import KeyCrypto
-import KeyModel
-import KeyOperations
+package import KeyCrypto
+package import KeyModel
+package import KeyOperations
 import KeyReplication
 import Logging
-import Peering
-import Raft
-import RecoveryOperations
-import RemnantOperations
-import ServiceCore
+package import Peering
+package import Raft
+package import RecoveryOperations
+package import RemnantOperations
+package import ServiceCore
 import Storage
-import Synchronization
-import TestSupport
-import Testing
+package import Synchronization
 import Wire
 
 /// All parts of one node.
-final class FederationNode: Sendable {
-    let name: String
-    let replica: ReplicaID
+package final class FederationNode: Sendable {
+    package let name: String
+    package let replica: ReplicaID
     let secrets: String
-    let auditDirectory: String
-    let network: LoopbackPeerNetwork
-    let cluster: ClusterNode
-    let placements = PlacementTable()
-    let epochs: EpochStore
-    let audit: AuditLog
+    package let auditDirectory: String
+    package let network: LoopbackPeerNetwork
+    package let cluster: ClusterNode
+    package let placements = PlacementTable()
+    package let epochs: EpochStore
+    package let audit: AuditLog
     private let changes: ChangeAuditor?
-    let core: NodeCore
-    private let services: KeyServices
+    package let core: NodeCore
+    package let services: KeyServices
     let distributor: EpochKeyDistributor
     let rotationController: RotationController
-    let directoryController: DirectoryController
-    let remnants: RemnantKeeper
-    let placementController: PlacementController
-    let auditBreaks = SharedFlag()
-    let clocks = ClockOffsets()
+    package let directoryController: DirectoryController
+    package let remnants: RemnantKeeper
+    package let placementController: PlacementController
+    package let auditBreaks = SharedFlag()
+    package let clocks = ClockOffsets()
     private let enforcement: PlacementEnforcement
     private let tasks = Mutex<[Task<Void, Never>]>([])
 
@@ -65,24 +63,8 @@ final class FederationNode: Sendable {
         let hello = PeerHello(
             cluster: Federation.cluster, replica: replica, store: identity.store, node: name, region: region.name,
             sealingKey: nodeKeys.publicKey)
-        let peers = Federation.regions.indices.filter { $0 != place }.map { other in
-            PeerAddress(
-                name: "node-\(other + 1)", region: Federation.regions[other].name, number: UInt16(other + 1),
-                host: "loopback", port: other + 1)
-        }
-        network = try LoopbackPeerNetwork(
-            hub: hub,
-            configuration: PeeringConfiguration(
-                trustDomain: "claviger.local", hello: hello, host: "loopback", port: place + 1),
-            peers: peers, logger: Logger(label: "test") { _ in SwiftLogNoOpLogHandler() })
-        let store = InMemoryStore()
-        try store.initialize(identity)
-        var shard = ShardConfiguration(replica: replica, seed: UInt64(number), session: UInt64.random(in: 1 ... .max))
-        shard.freshnessInterval = 100_000_000
-        cluster = try ClusterNode(
-            configuration: shard, store: store, network: network,
-            machineFor: { _ throws(ClusterError) in throw ClusterError.refused("the store of a new node is empty") },
-            observer: { _ in }, fatal: { preconditionFailure("the store failed: \($0)") })
+        network = try Self.makeNetwork(at: place, hub: hub, hello: hello)
+        cluster = try Self.makeCluster(of: identity, number: number, network: network)
         var configuration = AuditConfiguration(directory: auditDirectory, node: name, region: region.name)
         configuration.reserve = 0
         configuration.probeInterval = .milliseconds(20)
@@ -119,26 +101,53 @@ final class FederationNode: Sendable {
         ) { _ in }
     }
 
-    var keys: KeyService { services.keys }
-    var crypto: CryptoService { services.crypto }
-    var rotations: RotationService { services.rotations }
-    var lifecycle: LifecycleService { services.lifecycle }
-    var imports: ImportService { services.imports }
-    var exports: ExportService { services.exports }
-    var objects: ObjectService { services.objects }
-    var publications: PublicationService { services.publications }
-    var subscriptions: SubscriptionService { services.subscriptions }
-    var policies: PolicyService { PolicyService(core: core) }
-    var grants: GrantService { GrantService(core: core) }
-    var limits: LimitService { LimitService(core: core) }
-    var aliases: AliasService { AliasService(core: core) }
-    var approvals: ApprovalService { ApprovalService(core: core) }
-    var turnover: TurnoverService { TurnoverService(core: core, remnants: remnants) }
-    var custodians: CustodianService { CustodianService(core: core) }
+    private static func makeNetwork(at place: Int, hub: LoopbackHub, hello: PeerHello) throws -> LoopbackPeerNetwork {
+        let peers = Federation.regions.indices.filter { $0 != place }.map { other in
+            PeerAddress(
+                name: "node-\(other + 1)", region: Federation.regions[other].name, number: UInt16(other + 1),
+                host: "loopback", port: other + 1)
+        }
+        return try LoopbackPeerNetwork(
+            hub: hub,
+            configuration: PeeringConfiguration(
+                trustDomain: "claviger.local", hello: hello, host: "loopback", port: place + 1),
+            peers: peers, logger: Logger(label: "test") { _ in SwiftLogNoOpLogHandler() })
+    }
 
-    var runtime: PlacementRuntime? { placements.all.first { $0.name.rawValue == "eu" } }
-    var isRegistered: Bool { directoryController.isRegistered }
-    var hasEpochKey: Bool { epochs.get(placement: "eu", epoch: 1) != nil }
+    private static func makeCluster(of identity: StoreIdentity, number: UInt16, network: LoopbackPeerNetwork) throws
+        -> ClusterNode
+    {
+        let store = InMemoryStore()
+        try store.initialize(identity)
+        var shard = ShardConfiguration(
+            replica: identity.replica, seed: UInt64(number), session: UInt64.random(in: 1 ... .max))
+        shard.freshnessInterval = 100_000_000
+        return try ClusterNode(
+            configuration: shard, store: store, network: network,
+            machineFor: { _ throws(ClusterError) in throw ClusterError.refused("the store of a new node is empty") },
+            observer: { _ in }, fatal: { preconditionFailure("the store failed: \($0)") })
+    }
+
+    package var keys: KeyService { services.keys }
+    package var crypto: CryptoService { services.crypto }
+    package var rotations: RotationService { services.rotations }
+    package var lifecycle: LifecycleService { services.lifecycle }
+    package var imports: ImportService { services.imports }
+    package var exports: ExportService { services.exports }
+    package var objects: ObjectService { services.objects }
+    package var publications: PublicationService { services.publications }
+    package var subscriptions: SubscriptionService { services.subscriptions }
+    package var policies: PolicyService { PolicyService(core: core) }
+    package var grants: GrantService { GrantService(core: core) }
+    package var limits: LimitService { LimitService(core: core) }
+    package var aliases: AliasService { AliasService(core: core) }
+    package var approvals: ApprovalService { ApprovalService(core: core) }
+    package var turnover: TurnoverService { TurnoverService(core: core, remnants: remnants) }
+    package var custodians: CustodianService { CustodianService(core: core) }
+
+    package var runtime: PlacementRuntime? { placements.all.first { $0.name.rawValue == "eu" } }
+    package var isRegistered: Bool { directoryController.isRegistered }
+    package var hasEpochKey: Bool { epochs.get(placement: "eu", epoch: 1) != nil }
 
     func start() async throws {
         cluster.start()
@@ -157,7 +166,9 @@ final class FederationNode: Sendable {
     func completeRotations() {
         tasks.withLock { $0.append(Task { [rotationController] in await rotationController.run() }) }
     }
-    func controlLifecycles(resync: Duration = .seconds(3600)) {
+
+    /// Starts the controller of rotations, destructions and turnovers, on the clock that `clocks` moves.
+    package func controlLifecycles(resync: Duration = .seconds(3600)) {
         let controller = LifecycleController(rotations: rotations) { [clocks] in
             clocks.monotonic.add(clocks.step.load(ordering: .relaxed), ordering: .relaxed).newValue
         } observe: { _, _ in
@@ -165,7 +176,10 @@ final class FederationNode: Sendable {
         tasks.withLock { $0.append(Task { await controller.run(every: .milliseconds(20), resync: resync) }) }
     }
 
-    func distributeEpochKeys() { tasks.withLock { $0.append(Task { [distributor] in await distributor.run() }) } }
+    /// Starts the task that hands out and fetches epoch keys.
+    package func distributeEpochKeys() {
+        tasks.withLock { $0.append(Task { [distributor] in await distributor.run() }) }
+    }
 
     func stop() async {
         let running = tasks.withLock { tasks in
@@ -182,7 +196,8 @@ final class FederationNode: Sendable {
 
     // MARK: Calls
 
-    func context(
+    /// The context of a call that arrives now.
+    package func context(
         _ principal: String = Federation.workload, token: ConsistencyToken? = nil, within: Duration = .seconds(20)
     ) -> RequestContext {
         RequestContext(
@@ -190,21 +205,33 @@ final class FederationNode: Sendable {
             deadline: .now + within, token: token)
     }
 
-    func createKey(
+    /// A KMIP client of a tenant in the placement.
+    package func caller(
+        _ tenant: String = "acme", receivesMaterial: Bool = true, in context: RequestContext? = nil
+    ) throws -> ObjectCaller {
+        try ObjectCaller(
+            placement: PlacementName("eu"), tenant: TenantName(tenant), receivesMaterial: receivesMaterial,
+            context: context ?? self.context())
+    }
+
+    /// Creates an AES key without tags.
+    package func createKey(
         _ name: String = Federation.keyName, idempotencyKey: [UInt8] = [], in context: RequestContext? = nil
     ) async throws(KMSError) -> Written<Key> {
         try await keys.createKey(
             name, algorithm: .aes256, tags: [], idempotencyKey: idempotencyKey, in: context ?? self.context())
     }
 
-    func rotateKey(
+    /// Rotates the key `Federation.keyName`.
+    package func rotateKey(
         expected: UInt64 = 0, idempotencyKey: [UInt8] = [], in context: RequestContext? = nil
     ) async throws(KMSError) -> Written<Key> {
         try await rotations.rotateKey(
             Federation.keyName, expected: expected, idempotencyKey: idempotencyKey, in: context ?? self.context())
     }
 
-    func setEnabled(
+    /// Enables or disables a key.
+    package func setEnabled(
         _ isEnabled: Bool, key: String = Federation.keyName, expected: UInt64 = 0, in context: RequestContext? = nil
     ) async throws(KMSError) -> Written<Key> {
         try await keys.setEnabled(
@@ -212,7 +239,7 @@ final class FederationNode: Sendable {
     }
 
     /// Encrypts as an endpoint does: the reply is there when its record is durable.
-    func encrypt(
+    package func encrypt(
         _ plaintext: [UInt8], under key: String = Federation.keyName, version: UInt32 = 0,
         as principal: String = Federation.workload
     ) async throws(KMSError) -> EncryptReply {
@@ -224,7 +251,8 @@ final class FederationNode: Sendable {
         }
     }
 
-    func decrypt(_ ciphertext: [UInt8], as principal: String = Federation.workload) async throws(KMSError)
+    /// Decrypts what `encrypt` has made, as an endpoint does.
+    package func decrypt(_ ciphertext: [UInt8], as principal: String = Federation.workload) async throws(KMSError)
         -> DecryptReply
     {
         let request = DecryptRequest(ciphertext: ciphertext, context: [("purpose", "test")])
@@ -253,29 +281,34 @@ final class FederationNode: Sendable {
     }
 
     /// The newest records of this node.
-    func records(_ limit: Int = 1000) throws -> [AuditRecord] {
+    package func records(_ limit: Int = 1000) throws -> [AuditRecord] {
         try AuditReader.tail(directory: auditDirectory, limit: limit).map(\.record)
     }
 }
 
 /// A node's clocks as a test moves them, in milliseconds.
-final class ClockOffsets: Sendable {
-    let wallReads = Atomic(0)
-    let wall = Atomic<Int64>(0)
+package final class ClockOffsets: Sendable {
+    package let wallReads = Atomic(0)
+    package let wall = Atomic<Int64>(0)
     /// The clock of deadlines advances by `step` whenever it is read.
-    let monotonic = Atomic<Int64>(0)
-    let step = Atomic<Int64>(0)
+    package let monotonic = Atomic<Int64>(0)
+    package let step = Atomic<Int64>(0)
 }
 
 /// A switch that a test turns while another thread looks at it.
-final class SharedFlag: Sendable {
+package final class SharedFlag: Sendable {
     private let flag = Atomic<Bool>(false)
-    var isSet: Bool { flag.load(ordering: .acquiring) }
-    func set(_ value: Bool) { flag.store(value, ordering: .releasing) }
+
+    package init() {}
+
+    package var isSet: Bool { flag.load(ordering: .acquiring) }
+
+    /// Turns the switch on or off.
+    package func set(_ value: Bool) { flag.store(value, ordering: .releasing) }
 }
 
 /// The error that a call ends with; nil when it succeeds.
-func refusal<Value>(_ body: () async throws -> Value) async -> KMSError? {
+package func refusal<Value>(_ body: () async throws -> Value) async -> KMSError? {
     do {
         _ = try await body()
         return nil

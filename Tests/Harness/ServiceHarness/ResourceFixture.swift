@@ -1,58 +1,55 @@
-import AccessOperations
-import FederationOperations
+import KeyCrypto
 import KeyModel
 import KeyReplication
-import ServiceCore
+package import ServiceCore
 import TestSupport
-import Testing
 
 /// A model for each sample kind that the tests of services use.
-protocol SampleModel: ResourceModel, Equatable {
+package protocol SampleModel: ResourceModel, Equatable {
     init(number: UInt8)
     var number: UInt8 { get }
 }
 
 extension SampleModel {
-    init?(body: [UInt8]) {
+    package init?(body: [UInt8]) {
         guard body.count == 1 else { return nil }
         self.init(number: body[0])
     }
 
-    var body: [UInt8] { [number] }
+    package var body: [UInt8] { [number] }
 }
 
-struct SampleSecret: SampleModel {
-    static let kindName = "secret"
-    let number: UInt8
+/// A resource whose contents stay in the store, and that backups have.
+package struct SampleSecret: SampleModel {
+    package static let kindName = "secret"
+    /// A stored body that needs three entries, and has no two equal parts.
+    package static let largeBody = (0..<120_000).map { UInt8(truncatingIfNeeded: $0 % 251) }
+
+    package let number: UInt8
+
+    package init(number: UInt8) { self.number = number }
 }
 
-struct SampleToken: SampleModel {
-    static let kindName = "ticket"
-    let number: UInt8
-}
+/// A resource that is kept in memory, and goes at its expiry.
+package struct SampleToken: SampleModel {
+    package static let kindName = "ticket"
 
-extension Federation {
-    /// As `run` at the highest feature level, where `workload` may do everything.
-    static func runAtHighestLevel(_ body: (Federation) async throws -> Void) async throws {
-        try await run(carriesRecords: true) { federation in
-            _ = try await federation.nodes[0].directoryController.propose(.raiseFeatureLevel(FeatureLevel.highest))
-            try await eventually("the level is in force") {
-                federation.holders.allSatisfy { $0.runtime?.view.featureLevel == FeatureLevel.highest }
-            }
-            try await federation.allow(ActionGroup.allCases.map { .group($0) })
-            try await body(federation)
-        }
-    }
+    package let number: UInt8
+
+    package init(number: UInt8) { self.number = number }
 }
 
 extension FederationNode {
-    var resources: ResourceTable {
-        get throws { ResourceTable(of: try #require(runtime), at: core) }
+    package var resources: ResourceTable {
+        get throws {
+            guard let runtime else { throw TestFailure("\(name) does not hold the placement") }
+            return ResourceTable(of: runtime, at: core)
+        }
     }
 
     /// A call of a service that writes resources.
     @discardableResult
-    func writeResources(
+    package func writeResources(
         idempotencyKey: [UInt8] = [], _ decide: (inout ResourceTransaction) async throws -> Void
     ) async throws -> Written<UInt64> {
         try await core.serve(.putPolicy, in: context()) { call in
@@ -62,5 +59,27 @@ extension FederationNode {
                 try await decide(&transaction)
             }
         }
+    }
+
+    /// Puts a `SampleSecret` of the tenant `acme` with its large body and a new data key, and returns that key.
+    package func putSampleSecret(named name: String = "s") async throws -> [UInt8] {
+        let dataKey = try resources.newDataKey()
+        try await writeResources {
+            try $0.put(
+                SampleSecret(number: 1), tenant: TenantName("acme"), name: name,
+                storedBody: .replaced(SampleSecret.largeBody), dataKey: .replaced(dataKey))
+        }
+        return dataKey.revealed()
+    }
+
+    /// Reads the `SampleSecret` named `s` after a quorum read: whether its body is the large one, and its data key.
+    package func readSampleSecret() async throws -> (isWhole: Bool, dataKey: [UInt8]) {
+        guard let runtime else { throw TestFailure("\(name) does not hold the placement") }
+        try await core.quorumRead(of: runtime, in: context())
+        guard let secret = try resources.read(SampleSecret.self, tenant: TenantName("acme"), name: "s") else {
+            throw TestFailure("\(name) does not have the secret")
+        }
+        let isWhole = try await resources.storedBody(of: secret.resource) == SampleSecret.largeBody
+        return (isWhole, try resources.dataKey(of: secret.resource).revealed())
     }
 }

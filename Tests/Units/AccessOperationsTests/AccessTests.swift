@@ -8,10 +8,11 @@ import KeyModel
 import KeyReplication
 import Raft
 import ServiceCore
+import ServiceHarness
 import TestSupport
 import Testing
 
-extension Operations {
+extension OnFederation {
     @Suite("Approvals and grants")
     struct AccessTests {
         private let till = "spiffe://claviger.local/workload/till"

@@ -12,7 +12,7 @@ import KeyOperations
 import KeyReplication
 import RecoveryOperations
 import ServiceCore
-import Topology
+import ServiceHarness
 
 /// The real calls of every action, made at one node. Most are built to fail after their authorization, so that they
 /// change nothing.
@@ -64,11 +64,11 @@ struct ActionCalls: Sendable {
     private static let stale: UInt64 = 999
 
     let node: FederationNode
-    let audit: AuditService
-    let reports: ReportService
+    private let audit: AuditService
+    private let reports: ReportService
     private let federation: FederationService
-    let backups: BackupService
-    let restores: RestoreService
+    private let backups: BackupService
+    private let restores: RestoreService
     private let recovery: RecoveryService
     private let manifest: [UInt8]
     /// The last record that a search looks at, since the table itself fills the log.
@@ -81,36 +81,12 @@ struct ActionCalls: Sendable {
         let key = try HybridSigningKey(seed: SecretBytes(count: 32) { $0.copyBytes(from: repeatElement(1, count: 32)) })
         audit = AuditService(core: node.core, directory: node.auditDirectory, key: key)
         reports = ReportService(core: node.core, signingKey: key)
-        federation = FederationService(
-            core: node.core, controller: node.directoryController, network: node.network,
-            hints: LeaderHints(core: node.core, network: node.network), startDrain: {},
-            isolation: NodeIsolation(handOver: { true }, takeUp: {}))
-        backups = BackupService(
-            core: node.core, federation: FederationBackup(federation: federation, file: try Self.topology()))
-        let seal = try DevFileSeal(path: node.secrets + "/dev-seal.key", isProduction: false)
-        restores = RestoreService(
-            federation: federation, keys: try NodeKeys(directory: node.secrets, seal: seal), remnants: node.remnants)
+        let services = try OperatorServices(node)
+        federation = services.federation
+        backups = services.backups
+        restores = services.restores
         recovery = RecoveryService(federation: federation)
         manifest = try Self.manifestFile()
-    }
-
-    private static func topology() throws -> FederationTopology {
-        let text = """
-            cluster: {name: one}
-            trustDomain: claviger.local
-            operators: [\(Federation.operatorID)]
-            regions:
-              a: {cloud: aws, jurisdictions: [EU]}
-              b: {cloud: gcp, jurisdictions: [EU]}
-              c: {cloud: azure, jurisdictions: [EU]}
-            nodes:
-              - {name: a, number: 1, region: a, host: 127.0.0.1, peerPort: 1, apiPort: 2, metricsPort: 3}
-              - {name: b, number: 2, region: b, host: 127.0.0.1, peerPort: 4, apiPort: 5, metricsPort: 6}
-              - {name: c, number: 3, region: c, host: 127.0.0.1, peerPort: 7, apiPort: 8, metricsPort: 9}
-            placements:
-              eu: {jurisdictions: [EU]}
-            """
-        return try FederationTopology.parse(text, source: "topology")
     }
 
     private static func manifestFile() throws -> [UInt8] {

@@ -6,6 +6,7 @@ import KeyModel
 import KeyOperations
 import KeyReplication
 import ServiceCore
+import ServiceHarness
 import TestSupport
 import Testing
 
@@ -44,7 +45,7 @@ private enum Selector: String, CaseIterable {
     }
 }
 
-extension Operations {
+extension OnFederation {
     @Suite("Every action with every selector")
     struct ActionTable {
         private static let entries = [ContextEntry(key: "purpose", value: "test")]

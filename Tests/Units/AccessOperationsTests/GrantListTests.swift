@@ -4,11 +4,12 @@ import Foundation
 import KeyModel
 import KeyReplication
 import ServiceCore
+import ServiceHarness
 import Synchronization
 import TestSupport
 import Testing
 
-extension Operations {
+extension OnFederation {
     @Suite("Lists of grants")
     struct GrantLists {
         private static let till = "spiffe://claviger.local/workload/till"

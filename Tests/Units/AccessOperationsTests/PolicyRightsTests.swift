@@ -5,10 +5,11 @@ import KeyModel
 import KeyOperations
 import KeyReplication
 import ServiceCore
+import ServiceHarness
 import TestSupport
 import Testing
 
-extension Operations {
+extension OnFederation {
     @Suite("Rights over policies, lists and generations")
     struct PolicyRights {
         private static func policy(

@@ -1,5 +1,6 @@
 import Cluster
 import EpochOperations
+import FederationOperations
 import KeyCrypto
 import KeyModel
 import KeyOperations
@@ -7,10 +8,11 @@ import KeyReplication
 import Peering
 import Raft
 import ServiceCore
+import ServiceHarness
 import TestSupport
 import Testing
 
-extension Operations {
+extension OnFederation {
     @Suite("Epoch keys")
     struct EpochKeys {
         @Test("An epoch wraps nothing until a majority of the holders in two regions has its key, then it does")
@@ -85,20 +87,30 @@ extension Operations {
                 #expect(stranger?.contains("outside placement") ?? false)
                 let unheard = await refusal {
                     try await federation.outsider.network.call(
-                        .epochFetch, on: receiver.replica, body: Self.body(number: 1), timeout: .seconds(5))
+                        .epochFetch, on: receiver.replica, body: epochKeyRequest(number: 1), timeout: .seconds(5))
                 }
                 #expect(unheard != nil)
                 #expect(!federation.outsider.hasEpochKey)
             }
         }
 
-        /// The body of a fetch or delivery, as docs/reference/formats.md says.
-        static func body(number: UInt64, message: [UInt8]? = nil) -> [UInt8] {
-            let bigEndian = { (value: UInt64) in (0..<8).map { UInt8(truncatingIfNeeded: value >> UInt64(56 - 8 * $0)) }
+        @Test("Many placements that are founded at once all get their epoch keys")
+        func manyPlacements() async throws {
+            try await Federation.run { federation in
+                let (directory, count) = (federation.nodes[0].directoryController, 20)
+                for number in 1..<count {
+                    let name = try PlacementName("p\(count - number)")
+                    _ = try await directory.propose(.putPlacement(Placement(name: name, allowedJurisdictions: ["EU"])))
+                    let replicas = federation.holders.map { $0.replica.rawValue }
+                    _ = try await directory.propose(
+                        .putGroup(DirectoryGroup(id: UInt64(number + 2), placement: name, replicas: replicas)))
+                }
+                try await eventually("all are founded", within: .seconds(25)) {
+                    federation.holders.allSatisfy {
+                        $0.placements.all.count { $0.view.epochStatus.current != nil } == count
+                    }
+                }
             }
-            let name = Array("eu".utf8)
-            return [1] + bigEndian(UInt64(name.count)) + name + bigEndian(number)
-                + (message.map { bigEndian(UInt64($0.count)) + $0 } ?? [])
         }
 
         /// Delivers a key drawn just now; what the receiver says against it, or nil if it takes it.
@@ -116,7 +128,7 @@ extension Operations {
                     senderCertificate: certificate(sender.replica.rawValue),
                     receiverCertificate: certificate(receiver.replica.rawValue))
                 let secret = try KeyHierarchy(cluster: Federation.cluster).generateKey()
-                let body = Self.body(number: UInt64(epoch), message: try delivery.seal(secret))
+                let body = epochKeyRequest(number: UInt64(epoch), message: try delivery.seal(secret))
                 _ = try await sender.network.call(
                     .epochDeliver, on: receiver.replica, body: body, timeout: .seconds(10))
                 return nil

@@ -8,21 +8,18 @@ import KeyReplication
 import Peering
 import Raft
 import ServiceCore
+import ServiceHarness
 import Storage
 import TestSupport
 import Testing
 import Wire
 
-extension Operations {
+extension OnFederation {
     /// Architecture, "Sovereignty": the attempt is always the same, to make a US node a holder of placement `eu`. Each
     /// test opens four of the five locks from the start and, but for the last, even puts the epoch key into the
     /// outsider's store.
     @Suite("Five locks, each alone enough")
     struct FiveLocks {
-        static func allBut(_ lock: SovereigntyLock) -> Set<SovereigntyLock> {
-            Set(SovereigntyLock.allCases.filter { $0 != lock })
-        }
-
         @Test("With all five open the placement's rows and epoch key do reach the outsider")
         func control() async throws {
             try await Federation.run(opening: Set(SovereigntyLock.allCases)) { federation in
@@ -36,7 +33,7 @@ extension Operations {
 
         @Test("Admission alone: the directory takes no group outside, and the outsider refuses calls")
         func admission() async throws {
-            try await Federation.run(opening: Self.allBut(.admission)) { federation in
+            try await Federation.run(opening: SovereigntyLock.allBut(.admission)) { federation in
                 let sealed = try await prepare(federation)
                 #expect(
                     await refusal { try await federation.move(to: federation.nodes) }?.code == .sovereigntyViolation)
@@ -62,7 +59,7 @@ extension Operations {
 
         @Test("Apply alone: every replica refuses the outsider as holder and as member")
         func apply() async throws {
-            try await Federation.run(opening: Self.allBut(.apply)) { federation in
+            try await Federation.run(opening: SovereigntyLock.allBut(.apply)) { federation in
                 let sealed = try await prepare(federation)
                 try await federation.move(to: federation.nodes)
                 try await eventually("the outsider has made its replica") { federation.outsider.runtime != nil }
@@ -95,7 +92,7 @@ extension Operations {
             "Send alone: no entry, heartbeat, snapshot or epoch key leaves for a member outside",
             arguments: [false, true])
         func send(isCompacted: Bool) async throws {
-            try await Federation.run(opening: Self.allBut(.send)) { federation in
+            try await Federation.run(opening: SovereigntyLock.allBut(.send)) { federation in
                 let sealed = try await prepare(federation, isCompacted: isCompacted)
                 try await federation.move(to: federation.nodes)
                 try await eventually("the outsider is a member, and much is held back from it") {
@@ -112,7 +109,7 @@ extension Operations {
             "Receive alone: the outsider makes no replica, and a replica forced on it takes nothing in",
             arguments: [false, true])
         func receive(isCompacted: Bool) async throws {
-            try await Federation.run(opening: Self.allBut(.receive)) { federation in
+            try await Federation.run(opening: SovereigntyLock.allBut(.receive)) { federation in
                 let sealed = try await prepare(federation, isCompacted: isCompacted)
                 try await federation.move(to: federation.nodes)
                 let outsider = federation.outsider
@@ -176,7 +173,7 @@ extension Operations {
 
         @Test("Wrap alone: the outsider has every row and can open none, because nobody gives it the epoch key")
         func wrap() async throws {
-            try await Federation.run(opening: Self.allBut(.wrap)) { federation in
+            try await Federation.run(opening: SovereigntyLock.allBut(.wrap)) { federation in
                 let sealed = try await prepare(federation, plantsKey: false, isCompacted: true)
                 try await federation.move(to: federation.nodes)
                 let outsider = federation.outsider
@@ -230,8 +227,8 @@ extension Operations {
         private func fetchRefusal(_ federation: Federation) async -> String {
             do {
                 _ = try await federation.outsider.network.call(
-                    .epochFetch, on: federation.nodes[1].replica, body: EpochKeys.body(number: 1), timeout: .seconds(20)
-                )
+                    .epochFetch, on: federation.nodes[1].replica, body: epochKeyRequest(number: 1),
+                    timeout: .seconds(20))
                 return "nothing was refused"
             } catch {
                 return "\(error)"

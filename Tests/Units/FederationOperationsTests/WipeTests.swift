@@ -5,10 +5,11 @@ import KeyOperations
 import KeyReplication
 import Raft
 import ServiceCore
+import ServiceHarness
 import TestSupport
 import Testing
 
-extension Operations {
+extension OnFederation {
     @Suite("Wiping a replica")
     struct WipeTests {
         private func upgrade(_ federation: Federation) async throws {

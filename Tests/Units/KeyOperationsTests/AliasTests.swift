@@ -3,10 +3,11 @@ import KeyModel
 import KeyOperations
 import KeyReplication
 import ServiceCore
+import ServiceHarness
 import TestSupport
 import Testing
 
-extension Operations {
+extension OnFederation {
     @Suite("Aliases under races and lag")
     struct AliasTests {
         private let alias = "eu/acme/current"

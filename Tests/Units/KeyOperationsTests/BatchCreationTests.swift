@@ -4,10 +4,11 @@ import KeyModel
 import KeyOperations
 import KeyReplication
 import ServiceCore
+import ServiceHarness
 import TestSupport
 import Testing
 
-extension Operations {
+extension OnFederation {
     @Suite("Keys in batches")
     struct BatchCreationTests {
         private func requests(_ names: [String]) -> [KeyRequest] {

@@ -5,10 +5,11 @@ import KeyModel
 import KeyOperations
 import KeyReplication
 import ServiceCore
+import ServiceHarness
 import TestSupport
 import Testing
 
-extension Operations {
+extension OnFederation {
     @Suite("Items of one batch")
     struct CryptoBatchTests {
         private let name = Federation.keyName

@@ -8,10 +8,11 @@ import KeyOperations
 import KeyReplication
 import Raft
 import ServiceCore
+import ServiceHarness
 import TestSupport
 import Testing
 
-extension Operations {
+extension OnFederation {
     @Suite("The life of a key")
     struct KeyLife {
         @Test(

@@ -8,11 +8,12 @@ import KeyModel
 import KeyOperations
 import KeyReplication
 import ServiceCore
+import ServiceHarness
 import Synchronization
 import TestSupport
 import Testing
 
-extension Operations {
+extension OnFederation {
     @Suite struct LifecycleTests {
         private let name = Federation.keyName
 
@@ -20,11 +21,7 @@ extension Operations {
             async throws
         {
             try await Federation.runWithKey { federation in
-                _ = try await federation.nodes[0].directoryController.propose(.raiseFeatureLevel(FeatureLevel.highest))
-                try await eventually("the level is in force") {
-                    federation.holders.allSatisfy { $0.runtime?.view.featureLevel == FeatureLevel.highest }
-                }
-                try await federation.allow(ActionGroup.allCases.map { .group($0) })
+                try await federation.raiseToHighestLevel()
                 for node in federation.holders { node.controlLifecycles(resync: resync) }
                 try await body(federation, try #require(federation.leader))
             }
@@ -39,14 +36,6 @@ extension Operations {
 
         private func key(at node: FederationNode) -> Key? {
             node.runtime?.view.keys(withPrefix: name, limit: 1).first?.key
-        }
-
-        private func untilOnlyEpoch(_ number: UInt32, in federation: Federation) async throws {
-            try await eventually("epoch \(number) is the only one") {
-                federation.holders.allSatisfy {
-                    $0.epochs.list().map(\.id.epoch) == [number] && $0.runtime?.view.openEpochs.count == 1
-                }
-            }
         }
 
         @Test("Below its feature level nothing new reaches the log")
@@ -72,12 +61,12 @@ extension Operations {
                 #expect(await refusal { try await node.decrypt(old) }?.code == .invalidKeyState)
                 for each in federation.holders { each.clocks.wall.store(400 * Milliseconds.day, ordering: .relaxed) }
                 try await federation.wakeControllers()
-                try await untilOnlyEpoch(2, in: federation)
+                try await federation.untilOnlyEpoch(2)
                 #expect(key(at: node)?.versions[0].wrapped != nil)
                 #expect(node.runtime?.view.tenants[0].keys.map(\.number.rawValue) == [1])
 
                 for each in federation.holders { each.clocks.step.store(5 * Milliseconds.minute, ordering: .relaxed) }
-                try await untilOnlyEpoch(3, in: federation)
+                try await federation.untilOnlyEpoch(3)
                 #expect(key(at: node)?.versions[0].state == .destroyed)
                 #expect(node.runtime?.view.tenants[0].keys.map(\.number.rawValue) == [2])
                 for each in federation.holders { #expect(try await each.decrypt(new).plaintext == [2]) }
@@ -191,7 +180,7 @@ extension Operations {
                 #expect(node.runtime?.view.usage(of: used)?.callers.count == 1)
                 _ = try await node.turnover.requestTurnover(
                     of: "eu", tenantKeys: true, idempotencyKey: [], in: node.context())
-                try await untilOnlyEpoch(2, in: federation)
+                try await federation.untilOnlyEpoch(2)
                 #expect(node.runtime?.view.tenants.allSatisfy { $0.keys.map(\.number.rawValue) == [2] } == true)
             }
         }
@@ -232,52 +221,6 @@ extension Operations {
                     #expect(answer.survey.usage.callers.map { Int($0.version.rawValue) } == hit)
                     #expect(await refusal { try await node.decrypt(old) }?.code == (opens ? nil : .invalidKeyState))
                 }
-            }
-        }
-
-        @Test("Keys that are made and rotated during turnovers all open afterwards")
-        func writesDuringTurnover() async throws {
-            try await run { federation, node in
-                let writer = federation.followers[0]
-                let writes = Task {
-                    var made: [[UInt8]] = []
-                    while !Task.isCancelled {
-                        let key = "eu/t\(made.count % 3)/k\(made.count)"
-                        made.append(
-                            try await Task {
-                                _ = try await writer.createKey(key, idempotencyKey: Array(key.utf8))
-                                _ = try await writer.rotations.rotateKey(
-                                    key, expected: 1, idempotencyKey: [], in: writer.context())
-                                return try await writer.encrypt([7], under: key).ciphertext
-                            }.value)
-                    }
-                    return made
-                }
-                defer { writes.cancel() }
-                for epoch in 2...3 as ClosedRange<UInt32> {
-                    _ = try await node.turnover.requestTurnover(
-                        of: "eu", tenantKeys: true, idempotencyKey: [], in: node.context())
-                    try await untilOnlyEpoch(epoch, in: federation)
-                }
-                writes.cancel()
-                for ciphertext in try await writes.value {
-                    #expect(try await node.decrypt(ciphertext).plaintext == [7])
-                }
-                #expect(node.runtime?.view.tenants[0].keys.map(\.number.rawValue) == [3])
-            }
-        }
-
-        @Test("A key that was made for an epoch which another leader announced gives way to the right one")
-        func strayKey() async throws {
-            try await run { federation, node in
-                let ciphertext = try await node.encrypt([1]).ciphertext
-                for each in federation.holders {
-                    _ = try each.epochs.put(try each.core.materials.hierarchy.generateKey(), placement: "eu", epoch: 2)
-                }
-                _ = try await node.turnover.requestTurnover(
-                    of: "eu", tenantKeys: false, idempotencyKey: [], in: node.context())
-                try await untilOnlyEpoch(2, in: federation)
-                for each in federation.holders { #expect(try await each.decrypt(ciphertext).plaintext == [1]) }
             }
         }
     }

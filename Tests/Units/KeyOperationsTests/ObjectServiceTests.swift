@@ -6,19 +6,11 @@ import KeyModel
 import KeyOperations
 import KeyReplication
 import ServiceCore
+import ServiceHarness
 import TestSupport
 import Testing
 
 extension FederationNode {
-    /// A KMIP client of a tenant in the placement.
-    func caller(
-        _ tenant: String = "acme", receivesMaterial: Bool = true, in context: RequestContext? = nil
-    ) throws -> ObjectCaller {
-        try ObjectCaller(
-            placement: PlacementName("eu"), tenant: TenantName(tenant), receivesMaterial: receivesMaterial,
-            context: context ?? self.context())
-    }
-
     fileprivate func register(_ name: String, isActive: Bool = true) async throws -> String {
         let template = ObjectTemplate(
             usageMask: [.encrypt, .decrypt], attributes: [KeyAttribute(objectName: name)], isActive: isActive)
@@ -31,7 +23,7 @@ extension FederationNode {
     }
 }
 
-extension Operations {
+extension OnFederation {
     @Suite("The service of KMIP objects")
     struct Objects {
         private static let groups = ActionGroup.allCases.map(ActionSelector.group)

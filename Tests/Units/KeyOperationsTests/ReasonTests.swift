@@ -7,10 +7,11 @@ import KeyModel
 import KeyOperations
 import KeyReplication
 import ServiceCore
+import ServiceHarness
 import TestSupport
 import Testing
 
-extension Operations {
+extension OnFederation {
     @Suite("The reasons of refusals")
     struct Reasons {
         private let name = Federation.keyName
@@ -18,11 +19,7 @@ extension Operations {
         /// Runs at the leader of a placement that has a key and the highest feature level.
         private func run(_ body: (Federation, FederationNode) async throws -> Void) async throws {
             try await Federation.runWithKey { federation in
-                _ = try await federation.nodes[0].directoryController.propose(.raiseFeatureLevel(FeatureLevel.highest))
-                try await eventually("the level is in force") {
-                    federation.holders.allSatisfy { $0.runtime?.view.featureLevel == FeatureLevel.highest }
-                }
-                try await federation.allow(ActionGroup.allCases.map { .group($0) })
+                try await federation.raiseToHighestLevel()
                 try await body(federation, try #require(federation.leader))
             }
         }

@@ -6,11 +6,12 @@ import KeyOperations
 import KeyReplication
 import Raft
 import ServiceCore
+import ServiceHarness
 import Synchronization
 import TestSupport
 import Testing
 
-extension Operations {
+extension OnFederation {
     /// Decision 0008: no holder encrypts with a version that another one, which may serve, cannot open.
     @Suite("Rotation")
     struct Rotation {

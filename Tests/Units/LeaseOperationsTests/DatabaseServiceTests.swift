@@ -4,10 +4,11 @@ import LeaseOperations
 import LoginOperations
 import MountOperations
 import ServiceCore
+import ServiceHarness
 import TestSupport
 import Testing
 
-extension Operations {
+extension OnFederation {
     @Suite("The registration of databases, and what their programs are told")
     struct DatabaseServiceTests {
         private static let stock = "eu/acme/database/config/stock"

@@ -3,11 +3,12 @@ import KeyModel
 import KeyReplication
 import LeaseOperations
 import ServiceCore
+import ServiceHarness
 import Synchronization
 import TestSupport
 import Testing
 
-extension Operations {
+extension OnFederation {
     @Suite("Leases in outages, in emergencies, and among callers who share a role")
     struct LeaseOutageTests {
         @Test(arguments: [1, 128])

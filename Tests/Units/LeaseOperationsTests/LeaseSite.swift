@@ -4,6 +4,7 @@ import KeyReplication
 import LeaseOperations
 import LoginOperations
 import ServiceCore
+import ServiceHarness
 import TestSupport
 import Testing
 

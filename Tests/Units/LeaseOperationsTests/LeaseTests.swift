@@ -4,11 +4,12 @@ import KeyReplication
 import LeaseOperations
 import LoginOperations
 import ServiceCore
+import ServiceHarness
 import Synchronization
 import TestSupport
 import Testing
 
-extension Operations {
+extension OnFederation {
     @Suite("Leases from their creation to the removal of their accounts")
     struct LeaseTests {
         @Test func `the password is given out after the confirmation, and no row or record has it`() async throws {

@@ -2,9 +2,10 @@ import Audit
 import KeyModel
 import KeyOperations
 import ServiceCore
+import ServiceHarness
 import Testing
 
-extension Operations {
+extension OnFederation {
     @Suite("The frame of a call")
     struct CallFrameTests {
         @Test func `a service that leaves out the authorization can neither reply nor write`() async throws {

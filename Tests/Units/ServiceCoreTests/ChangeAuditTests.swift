@@ -5,10 +5,11 @@ import KeyModel
 import KeyReplication
 import Raft
 import ServiceCore
+import ServiceHarness
 import TestSupport
 import Testing
 
-extension Operations {
+extension OnFederation {
     @Suite("Records that travel in log entries")
     struct ChangeAuditTests {
         private func rows(_ action: String, at node: FederationNode) throws -> [AuditRecord] {

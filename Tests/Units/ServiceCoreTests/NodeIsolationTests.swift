@@ -1,5 +1,6 @@
 import KeyModel
 import ServiceCore
+import ServiceHarness
 import Synchronization
 import TestSupport
 import Testing

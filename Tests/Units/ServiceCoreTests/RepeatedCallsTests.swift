@@ -2,6 +2,7 @@ import Audit
 import KeyModel
 import KeyOperations
 import ServiceCore
+import ServiceHarness
 import TestSupport
 import Testing
 
@@ -98,7 +99,7 @@ struct RepeatedCallsTests {
     }
 }
 
-extension Operations {
+extension OnFederation {
     @Suite("Records of looks at a key")
     struct LookRecordTests {
         @Test("Looks without a name are summed up; those that their caller named and all use have a record each")

@@ -4,9 +4,10 @@ import KeyModel
 import KeyReplication
 import Raft
 import ServiceCore
+import ServiceHarness
 import Testing
 
-extension Operations {
+extension OnFederation {
     @Suite("Opened keys after a restore was replaced")
     struct ReplacedKeysTests {
         /// Restores a tenant key and a version with new material, always under the same numbers, and holds them.

@@ -1,43 +1,27 @@
 import Audit
-import Backup
 import EpochOperations
 import FederationOperations
 import KeyCrypto
 import KeyModel
 import KeyReplication
 import Raft
-import RecoveryOperations
 import ServiceCore
+import ServiceHarness
 import Synchronization
 import TestSupport
 import Testing
 
-extension Operations {
+extension OnFederation {
     @Suite("Resources as services use them")
     struct ResourceTableTests {
         private let acme: TenantName
-        /// Needs three entries, and has no two equal parts.
-        private let largeBody = (0..<120_000).map { UInt8(truncatingIfNeeded: $0 % 251) }
 
         init() throws { acme = try TenantName("acme") }
 
-        /// Puts a secret with `largeBody` and a new data key, and returns that key.
-        private func putSecret(named name: String = "s", at node: FederationNode) async throws -> [UInt8] {
-            let dataKey = try node.resources.newDataKey()
-            try await node.writeResources {
-                try $0.put(
-                    SampleSecret(number: 1), tenant: acme, name: name, storedBody: .replaced(largeBody),
-                    dataKey: .replaced(dataKey))
-            }
-            return dataKey.revealed()
-        }
-
         private func expectSecret(with dataKey: [UInt8], at node: FederationNode) async throws {
-            try await node.core.quorumRead(of: #require(node.runtime), in: node.context())
-            let secret = try #require(try node.resources.read(SampleSecret.self, tenant: acme, name: "s"))
-            let isWhole = try await node.resources.storedBody(of: secret.resource) == largeBody
-            #expect(isWhole)
-            #expect(try node.resources.dataKey(of: secret.resource).revealed() == dataKey)
+            let secret = try await node.readSampleSecret()
+            #expect(secret.isWhole)
+            #expect(secret.dataKey == dataKey)
         }
 
         @Test func `below its feature level no resource reaches the log`() async throws {
@@ -45,7 +29,7 @@ extension Operations {
                 let node = try #require(federation.leader)
                 try await federation.allow([.group(.admin)])
                 let before = node.runtime?.view.position
-                #expect(await refusal { try await putSecret(at: node) }?.code == .invalidKeyState)
+                #expect(await refusal { try await node.putSampleSecret() }?.code == .invalidKeyState)
                 #expect(node.runtime?.view.position == before)
             }
         }
@@ -109,7 +93,7 @@ extension Operations {
             try await Federation.runAtHighestLevel { federation in
                 let node = federation.nodes[0]
                 for holder in federation.holders { holder.controlLifecycles() }
-                let dataKey = try await putSecret(at: node)
+                let dataKey = try await node.putSampleSecret()
                 try await node.writeResources { try $0.put(SampleSecret(number: 2), tenant: acme, name: "s") }
                 _ = try await node.turnover.requestTurnover(
                     of: "eu", tenantKeys: true, idempotencyKey: [], in: node.context())
@@ -146,7 +130,7 @@ extension Operations {
 
         @Test func `a placement with a secret and no key is not removed`() async throws {
             try await Federation.runAtHighestLevel { federation in
-                let dataKey = try await putSecret(at: federation.nodes[0])
+                let dataKey = try await federation.nodes[0].putSampleSecret()
                 let outsider = federation.outsider
                 let group = try #require(outsider.core.directory.state.group(2))
                 let report = await GroupReport.ask(about: group, closing: true, from: outsider.core)
@@ -157,87 +141,6 @@ extension Operations {
                     #expect(await refusal { try await node.placementController.reconcile() }?.code == .invalidKeyState)
                     try await expectSecret(with: dataKey, at: node)
                 }
-            }
-        }
-
-        @Test func `a backup in steps has the chunks of one in a single call, and cannot finish before`() async throws {
-            try await Federation.runAtHighestLevel { federation in
-                let node = federation.nodes[0]
-                let backups = try ActionCalls(node).backups
-                let admin = node.context(Federation.operatorID)
-                _ = try await putSecret(at: node)
-                let custodians = node.core.directory.state.nodes.prefix(2).map {
-                    Custodian(principal: "spiffe://claviger.local/\($0.name)", publicKey: $0.sealingKey)
-                }
-                _ = try await node.custodians.setCustodians(
-                    custodians, required: 2, of: "eu", idempotencyKey: [], in: admin)
-                _ = try await node.custodians.setDestination(
-                    "file:///b", jurisdictions: ["EU"], of: "eu", idempotencyKey: [], in: admin)
-                let single = try await backups.begin(
-                    "eu", to: "file:///b", shares: "file:///b", manifestFormat: 1, in: admin)
-                var plan = try await backups.begin(
-                    "eu", to: "file:///b", shares: "file:///b", manifestFormat: 1, step: .zero, in: admin)
-                let session = plan.session
-                #expect(plan.manifest.isEmpty && plan.shares.isEmpty)
-                let early = await refusal { try await backups.finish(session, interval: 0, in: admin) }
-                #expect(early?.code == .invalidRequest)
-                while plan.manifest.isEmpty {
-                    plan = try await backups.continueListing(session, step: .zero, in: admin)
-                }
-                let repeated = try await backups.continueListing(session, step: .zero, in: admin)
-                #expect(repeated.manifest == plan.manifest && plan.shares.count == single.shares.count)
-                #expect(plan.resources[SampleSecret.kindName] == 1)
-                // The first chunk has the dates of the shares, and the last one a trail that ends with their issue.
-                let chunks = try BackupManifest(file: plan.manifest).chunks
-                let others = try BackupManifest(file: single.manifest).chunks
-                #expect(chunks.count > 2 && chunks.dropFirst().dropLast() == others.dropFirst().dropLast())
-                for (number, name) in chunks.enumerated().reversed() {
-                    let chunk = try await backups.chunk(number, of: session, in: admin)
-                    #expect(BackupCipher.name(of: chunk) == name)
-                }
-                try await backups.finish(session, interval: 0, in: admin)
-            }
-        }
-
-        @Test func `a backup has the secrets of its start, and the restore of a tenant brings one back`() async throws {
-            try await Federation.runAtHighestLevel { federation in
-                let node = federation.nodes[0]
-                let calls = try ActionCalls(node)
-                let admin = node.context(Federation.operatorID)
-                let dataKey = try await putSecret(at: node)
-                // These fill more than a chunk, so that the parts of one body lie in two.
-                for number in 0..<5 { _ = try await putSecret(named: "other-\(number)", at: node) }
-                let custodians = federation.nodes[0].core.directory.state.nodes.prefix(2).map {
-                    Custodian(principal: "spiffe://claviger.local/\($0.name)", publicKey: $0.sealingKey)
-                }
-                _ = try await node.custodians.setCustodians(
-                    custodians, required: 2, of: "eu", idempotencyKey: [], in: admin)
-                _ = try await node.custodians.setDestination(
-                    "file:///b", jurisdictions: ["EU"], of: "eu", idempotencyKey: [], in: admin)
-                let plan = try await calls.backups.begin(
-                    "eu", to: "file:///b", shares: "file:///b", manifestFormat: 1, in: admin)
-                try await node.writeResources { transaction in
-                    for name in ["s"] + (0..<5).map({ "other-\($0)" }) {
-                        try transaction.delete(SampleSecret.self, tenant: acme, name: name)
-                    }
-                }
-                let drill = RestoreOptions(.drill) { _ in
-                    RevocationReach(isCaller: false, isAuthority: false, nodes: { _ in [] })
-                }
-                let whole = try await calls.restores.begin(plan.manifest, shares: [], options: drill, in: admin)
-                let partial = try await calls.restores.beginPartial(
-                    plan.manifest, shares: [], tenant: "acme", key: "", isRehearsal: false, in: admin)
-                var added = 0
-                for number in try BackupManifest(file: plan.manifest).chunks.indices {
-                    let chunk = try await calls.backups.chunk(number, of: plan.session, in: admin)
-                    try await calls.restores.take(chunk, as: number, of: whole.session, in: admin)
-                    let restored = try await calls.restores.takePartial(
-                        chunk, as: number, of: partial.session, in: admin)
-                    added += restored.resources.count { $0.isAdded }
-                }
-                _ = try await calls.restores.finish(whole.session, in: admin)
-                #expect(added == 6)
-                for holder in federation.holders { try await expectSecret(with: dataKey, at: holder) }
             }
         }
     }

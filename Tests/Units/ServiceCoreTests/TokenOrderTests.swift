@@ -3,10 +3,11 @@ import KeyModel
 import KeyOperations
 import KeyReplication
 import ServiceCore
+import ServiceHarness
 import TestSupport
 import Testing
 
-extension Operations {
+extension OnFederation {
     @Suite("A consistency token and the right that it stands for")
     struct TokenOrder {
         private typealias Call = @Sendable (FederationNode, RequestContext) async throws -> Void

@@ -5,11 +5,12 @@ import KeyModel
 import KeyReplication
 import Raft
 import ServiceCore
+import ServiceHarness
 import TestSupport
 import Testing
 import TraceContext
 
-extension Operations {
+extension OnFederation {
     @Suite("Traces in the records of calls")
     struct TracedCallTests {
         private func raise(_ federation: Federation, to level: UInt32) async throws {

@@ -2,9 +2,10 @@ import KeyModel
 import KeyOperations
 import KeyReplication
 import ServiceCore
+import ServiceHarness
 import Testing
 
-extension Operations {
+extension OnFederation {
     @Suite("What operators are served while a restore is unfinished")
     struct UnfinishedRestoreTests {
         private static let origin = Restoration.Origin(

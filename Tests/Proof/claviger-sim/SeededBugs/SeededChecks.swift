@@ -18,7 +18,7 @@ struct SeededChecks {
     private static let tests = "^(Raft|Wire|Storage|Cluster|KeyModel|KeyReplication)Tests\\."
     private static let storms = "^RaftTests\\.SafetyTests"
     /// The five locks, and the test in which a holder outlives the bound of its staleness.
-    private static let locks = "^KeyOperationsTests\\..*(FiveLocks|Rotation/outlasts)"
+    private static let locks = "^(FederationOperations|KeyOperations)Tests\\..*(FiveLocks|Rotation/outlasts)"
 
     /// `bug` is nil for the control. Chaos runs last and alone: its figures need a quiet machine.
     func run(_ layers: [CheckLayer], seeding bug: SeededBug?) throws -> [CheckVerdict] {
