@@ -45,6 +45,20 @@ struct TreeTests {
         #expect(Repository.linked(by: "clavigerd").intersection(outside) == [])
     }
 
+    @Test("has a test target for each module of the services") func testsOfServices() throws {
+        let services = Repository.modules(in: "Sources/Services")
+        #expect(services.count > 10)
+        let manifest = try Repository.text("Package.swift")
+        let targets = manifest.matches(of: /\.testTarget\(\s*name:\s*"([^"]+)"/).map { String($0.1) }
+        for service in services.sorted() {
+            let folder = "Tests/Units/\(service)Tests"
+            let files = Repository.files.filter { $0.path.hasPrefix(folder + "/") }
+            let hasTests = files.flatMap(\.code).contains { $0.has("@Test") }
+            #expect(hasTests, "\(folder) has no test")
+            #expect(targets.contains("\(service)Tests"), "\(folder) is no test target of Package.swift")
+        }
+    }
+
     @Test("has a rule in the Makefile for every target that is named") func makefile() throws {
         let lines = try Repository.text("Makefile").split(separator: "\n")
         let targets = lines.filter { $0.hasPrefix(".PHONY:") }.flatMap { $0.split(separator: " ").dropFirst() }
