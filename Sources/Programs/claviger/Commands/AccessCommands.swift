@@ -136,15 +136,7 @@ struct LimitCommand: ParsableCommand {
 
         func title(of name: String?) -> String { "\(placement.name.text) \(scope.rawValue) \(name ?? "(default)")" }
 
-        /// The key that the subject is an alias of, with the limits of keys. Nil unless the subject is known to be an
-        /// alias. The limits are empty if the caller may not list them.
-        func aliasedKey(by client: FailoverClient) async -> (name: String, limits: [Claviger_V1_Limit])? {
-            guard scope == .key, let sent = subject?.text else { return nil }
-            let name = await client.ownName(of: sent)
-            guard name != sent else { return nil }
-            let limits = (try? await client.listLimits(placement: placement.name.text))?.limits ?? []
-            return (name, limits.filter { $0.scope == scope.rawValue })
-        }
+        var limit: LimitTarget { LimitTarget(in: placement.name.text, scope: scope.rawValue, subject: subject?.text) }
 
         func validate() throws {
             guard isDefault == (subject == nil) else { throw ValidationError("specify either a name or --default") }
@@ -171,26 +163,11 @@ struct LimitCommand: ParsableCommand {
             if target.scope != .key, target.scope != .tenant, let principal = target.subject?.text {
                 await target.federation.warnOfUnknownPrincipal(principal, in: target.placement.name.text)
             }
-            let row = try await target.federation.use { try await store(by: $0) }
+            let row = try await target.federation.use {
+                try await target.limit.set(rate: rate, burst: burst ?? rate, by: $0)
+            }
             let text = "\(target.title(of: row.name)): \(rate) a second, burst \(row.burst)\(row.remark)"
             try target.federation.output.item(row, text: text)
-        }
-
-        private func store(by client: FailoverClient) async throws -> Row {
-            var row = Row(scope: target.scope.rawValue, name: target.subject?.text, rate: rate, burst: burst ?? rate)
-            _ = try await client.setLimit(
-                placement: target.placement.name.text, scope: row.scope, subject: row.name ?? "", rate: rate,
-                burst: row.burst)
-            await client.remainders(after: .setting, of: target.placement.name.text).warn()
-            guard let key = await target.aliasedKey(by: client) else { return row }
-            // The node stores the limit under the alias's name if the caller may not limit the key.
-            let subjects = key.limits.filter { $0.rate == rate && $0.burst == row.burst }.map(\.subject)
-            if subjects.contains(row.name ?? ""), !subjects.contains(key.name) {
-                row.isAlias = true
-            } else {
-                row.name = key.name
-            }
-            return row
         }
     }
 
@@ -202,18 +179,8 @@ struct LimitCommand: ParsableCommand {
         @OptionGroup var placement: PlacementArgument
 
         func run() async throws {
-            let rows: [Row] = try await federation.use { client in
-                let answer = try await client.listLimits(placement: placement.name.text)
-                if answer.partial { PartialNotice.give(about: "limits") }
-                let keys = answer.limits.filter { $0.scope == Scope.key.rawValue }.compactMap(\.subject.unlessEmpty)
-                let aliases = await client.aliases(among: keys)
-                return answer.limits.map {
-                    Row(
-                        scope: $0.scope, name: $0.subject.unlessEmpty, rate: $0.rate, burst: $0.burst,
-                        isAlias: aliases.contains($0.subject) ? true : nil)
-                }
-            }
-            try federation.output.list(rows, Row.columns)
+            let rows = try await federation.use { try await LimitTarget.all(in: placement.name.text, by: $0) }
+            try federation.output.list(rows, LimitTarget.Row.columns)
         }
     }
 
@@ -223,16 +190,9 @@ struct LimitCommand: ParsableCommand {
         @OptionGroup var target: Target
 
         func run() async throws {
-            let sent = target.subject?.text
-            let removal: Removal = try await target.federation.use { client in
-                let key = await target.aliasedKey(by: client)
-                _ = try await client.removeLimit(
-                    placement: target.placement.name.text, scope: target.scope.rawValue, subject: sent ?? "")
-                // The node removes a limit under the alias's name before that of the key.
-                guard let key, !key.limits.contains(where: { $0.subject == sent }) else { return Removal() }
-                return Removal(key: key.name)
-            }
-            try target.federation.output.item(removal, text: "\(target.title(of: removal.key ?? sent)): removed")
+            let removal = Removal(key: try await target.federation.use { try await target.limit.remove(by: $0) })
+            let name = removal.key ?? target.subject?.text
+            try target.federation.output.item(removal, text: "\(target.title(of: name)): removed")
         }
     }
 
@@ -240,22 +200,5 @@ struct LimitCommand: ParsableCommand {
         let removed = true
         /// Present if an alias has led to the limit of its key.
         var key: String?
-    }
-
-    private struct Row: Encodable {
-        let scope: String
-        @Nullable var name: String?
-        let rate: UInt32
-        let burst: UInt32
-        /// Present if the name is an alias. Calls count under the key's own name, so such a limit has no effect.
-        var isAlias: Bool?
-
-        var remark: String { isAlias == true ? " (no effect: the name is an alias)" : "" }
-
-        static let columns: [Column<Row>] = [
-            Column("scope") { $0.scope }, Column("name") { ($0.name ?? "(default)") + $0.remark },
-            Column("rate") { "\($0.rate)" },
-            Column("burst") { "\($0.burst)" },
-        ]
     }
 }

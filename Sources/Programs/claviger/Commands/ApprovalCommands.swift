@@ -2,7 +2,6 @@ import Administration
 import ArgumentParser
 import Bytes
 import ClientAPI
-import FoundationEssentials
 import Identity
 import ProgramSupport
 
@@ -202,15 +201,5 @@ struct VoteArguments: ParsableArguments {
         }
         let row = try await request.federation.use { try await found.vote(approving: approving, with: key, by: $0) }
         try request.federation.output.item(row, text: row?.status ?? "signed; the request is no longer open")
-    }
-}
-
-extension Claviger_V1_ApprovalsResponse {
-    /// Says so if a part of the topology is not in force.
-    func warn(about placement: String) {
-        guard ruleHeldBack else { return }
-        Console.complain(
-            "warning: placement \(placement) keeps its stricter maxStaleness or servePlaintextAt until "
-                + "`claviger approval adopt-rule \(placement)` is approved")
     }
 }

@@ -1,13 +1,10 @@
 import Administration
 import ArgumentParser
-import AuditFormats
 import ClientAPI
 import ConsoleServer
 import Dispatch
 import Glibc
 import Identity
-import NIOCore
-import ProgramSupport
 import Sovereignty
 import Topology
 
@@ -55,7 +52,9 @@ struct ConsoleCommand: AsyncParsableCommand {
                 try printLink(of: console)
                 ServerOutput.complain(
                     "Open the link within a minute. Enter prints another, and Ctrl-C stops the console.")
-                await warnOfUnknownJurisdictions(client)
+                for warning in await client.warnings(aboutJurisdictions: jurisdiction) {
+                    ServerOutput.complain("warning: \(warning)")
+                }
                 for await _ in Self.typedLines() { try printLink(of: console) }
                 // The console also serves without a terminal.
                 while true { try await Task.sleep(for: .seconds(3600)) }
@@ -79,20 +78,6 @@ struct ConsoleCommand: AsyncParsableCommand {
             principal: try identity.summary().identity?.description ?? "", jurisdictions: jurisdiction,
             approver: approver, connectionArguments: try federation.connectionArguments())
         return (settings, client)
-    }
-
-    /// Such a name is probably a slip. It is not refused, because the machine may really be there, and its user would
-    /// then have to leave the option out.
-    private func warnOfUnknownJurisdictions(_ client: FailoverClient) async {
-        guard !jurisdiction.isEmpty, let described = try? await client.describeFederation(timeout: .seconds(5))
-        else { return }
-        let known = Set(described.regions.flatMap(\.jurisdictions) + described.placements.flatMap(\.jurisdictions))
-        let names = PrintableText.escaped(known.sorted().joined(separator: ", "))
-        for name in jurisdiction where !known.isEmpty && !known.contains(name) {
-            ServerOutput.complain(
-                "warning: no region has the jurisdiction \(name), so all placements are closed; the topology has "
-                    + names)
-        }
     }
 
     private func printLink(of console: WebConsole) throws {

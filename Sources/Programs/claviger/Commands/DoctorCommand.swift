@@ -1,7 +1,5 @@
 import Administration
 import ArgumentParser
-import Files
-import Identity
 import Verification
 
 /// `claviger doctor`
@@ -45,9 +43,9 @@ struct DoctorCommand: AsyncParsableCommand {
     }
 
     func run() async throws {
-        var diagnosis = Diagnosis()
+        let diagnosis: Diagnosis
         if host {
-            examineHost(&diagnosis)
+            diagnosis = Examination.ofHost(data: data ?? "/var/lib/claviger", identity: options.global.identity)
         } else {
             diagnosis = try await Examination(without: without).diagnosis(as: try options.identity()) { examine in
                 try await options.use(examine)
@@ -55,17 +53,6 @@ struct DoctorCommand: AsyncParsableCommand {
         }
         try options.output.item(["findings": diagnosis.findings], text: Self.text(diagnosis))
         if diagnosis.count(.failure) > 0 || strict && diagnosis.count(.warning) > 0 { throw ExitCode(1) }
-    }
-
-    private func examineHost(_ diagnosis: inout Diagnosis) {
-        let data = data ?? "/var/lib/claviger"
-        if !TextFile.exists(data) {
-            diagnosis.add(
-                .warning, .disk, data, "there is no such directory",
-                advice: "specify the node's data directory with --data")
-        }
-        diagnosis.examine(HostState(storePath: "\(data)/store", auditPath: "\(data)/audit"), of: "this host")
-        Examination.examine(IdentityDirectory(options.global.identity ?? "\(data)/identity"), &diagnosis)
     }
 
     /// All findings by check, then each advice once, the most urgent first.

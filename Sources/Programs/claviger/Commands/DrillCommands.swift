@@ -1,8 +1,6 @@
 import Administration
 import ArgumentParser
 import ClientAPI
-import Compliance
-import KeyModel
 import ProgramSupport
 import Topology
 import Verification
@@ -137,34 +135,11 @@ struct DrillCommand: ParsableCommand {
 
         @OptionGroup var federation: FederationOptions
 
-        private struct Row: Encodable {
-            let node: String
-            let state: String
-        }
-
         func run() async throws {
-            let answers = try await federation.use { client in
-                // A silent node does not describe the federation, and --only requires no name.
-                let nodes = federation.only ? [""] : try await client.describeFederation().nodes.map(\.name)
-                return await withTaskGroup(of: (row: Row, isTold: Bool).self) { group in
-                    for node in nodes { group.addTask { await Self.end(at: node, client) } }
-                    return await group.reduce(into: []) { $0.append($1) }
-                }
-            }
+            let end = try await federation.use { try await DrillEnd(atOneNode: federation.only, by: $0) }
             try federation.output.list(
-                answers.map(\.row).sorted { $0.node < $1.node },
-                [Column("node") { $0.node.isEmpty ? "-" : $0.node }, Column("state") { $0.state }])
-            guard answers.allSatisfy(\.isTold) else { throw ExitCode(1) }
-        }
-
-        private static func end(at node: String, _ client: FailoverClient) async -> (row: Row, isTold: Bool) {
-            do {
-                let ending = try await client.endSilence(of: node)
-                return (Row(node: node, state: ending.isEndedNow ? "silence ended" : "was not silent"), true)
-            } catch {
-                let isTooOld = error.code == .unsupported
-                return (Row(node: node, state: isTooOld ? "was not silent" : "not told: \(error)"), isTooOld)
-            }
+                end.rows, [Column("node") { $0.node.isEmpty ? "-" : $0.node }, Column("state") { $0.state }])
+            guard end.hasReachedAll else { throw ExitCode(1) }
         }
     }
 }

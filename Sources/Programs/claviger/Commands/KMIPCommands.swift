@@ -1,10 +1,8 @@
 import Administration
 import ArgumentParser
 import ClientAPI
-import Files
 import Identity
 import ProgramSupport
-import Topology
 
 /// `claviger kmip`
 struct KMIPCommand: ParsableCommand {
@@ -77,7 +75,7 @@ struct KMIPCommand: ParsableCommand {
         }
 
         func run() async throws {
-            let key = try cert.map(Self.clientKey(in:))
+            let key = try cert.map(PinnedKey.ofClient(in:))
             var request = Claviger_V1_BindKmipCallerRequest()
             request.placement = binding.placement
             request.name = binding.name
@@ -93,13 +91,7 @@ struct KMIPCommand: ParsableCommand {
                     among: [principal], in: binding.placement,
                     consequence: "its authority does not count at a KMIP port, so pin the client's key with --cert")
             }
-            let row = BindingRow(try await send(request))
-            guard row.protectsPrivateKeys || !protectPrivateKeys else {
-                throw ClientError(
-                    .unsupported,
-                    "\(row.name) is bound, but a node before 0.4 has ignored --protect-private-keys: finish the "
-                        + "upgrade, and repeat the command with --replace")
-            }
+            let row = try await binding.federation.bind(request, needing: feature)
             let lines = [
                 "\(binding.placement): \(row.name) is bound to tenant \(row.tenant)", row.key.map { "key: \($0)" },
                 "Policies name this client \(row.principal).",
@@ -109,25 +101,6 @@ struct KMIPCommand: ParsableCommand {
             try binding.federation.output.item(row, text: lines.compactMap { $0 }.joined(separator: "\n"))
             if let problem = key?.summary?.problem() {
                 Console.complain("warning: the client is refused with this certificate: \(problem)")
-            }
-        }
-
-        /// Many self-signed certificates of clients are marked as authorities, so only the name gives one away.
-        private static func clientKey(in path: String) throws -> PinnedKey {
-            let key = try PinnedKey(path: path)
-            guard let identity = key.summary?.identity, identity.segments.isEmpty else { return key }
-            throw LocatedError(path, "this is the authority of \(identity): specify the client's own certificate")
-        }
-
-        private func send(_ request: Claviger_V1_BindKmipCallerRequest) async throws -> Claviger_V1_KmipBinding {
-            do {
-                return try await binding.federation.use(needing: feature) { client in
-                    let made = try await client.bindKMIPCaller(request)
-                    if replace { await client.remainders(after: .caller, of: binding.placement).warn() }
-                    return made
-                }
-            } catch let error as ClientError where error.reason == ReasonName.differentBindingExists {
-                throw ClientError(error.code, error.message + " with --replace")
             }
         }
     }

@@ -50,13 +50,9 @@ struct LoginCommand: ParsableCommand {
             let document = try TextFile.read(file == "-" ? "/dev/stdin" : file, limit: Self.limit)
             let stored = try await method.federation.use(needing: LoginCommand.feature) { client in
                 let stored = try await client.putLoginMethod(method.name, document: document, in: method.scope)
-                // Other terms end no token, and a holder that lacks them still logs callers in by the former ones.
-                var remainders = await client.remainders(after: .setting, of: method.scope, about: .named(method.name))
-                if !stored.endedRoles.isEmpty {
-                    let ofCallers = await client.remainders(after: .caller, of: method.scope)
-                    remainders = ofCallers + remainders.filter(\.isAboutOne)
-                }
-                remainders.warn()
+                await client.remainders(
+                    afterPuttingLoginMethod: method.name, in: method.scope, endsRoles: !stored.endedRoles.isEmpty
+                ).warn()
                 return stored
             }
             var row = LoginMethodRow(stored.method)

@@ -1,8 +1,6 @@
 import Administration
 import ArgumentParser
 import BackupJobs
-import ClientAPI
-import ProgramSupport
 
 extension LoginCommand {
     /// `claviger login sync`
@@ -36,15 +34,6 @@ extension LoginCommand {
         @Option(help: ArgumentHelp("A bearer token for the issuer. It requires a method.", valueName: "file"))
         var tokenFile: String?
 
-        private struct Outcome: Encodable {
-            let method: String
-            let keys: UInt32
-            let changed: Bool
-        }
-
-        /// A put may come between reading a method and storing its keys.
-        private static let maximumAttempts = 3
-
         func validate() throws {
             try Schedule.check(every)
             guard tokenFile == nil || name != nil else {
@@ -58,61 +47,16 @@ extension LoginCommand {
             try await Schedule.run(every: every) { try await syncAll() }
         }
 
-        /// One issuer that is down holds up no other.
         private func syncAll() async throws {
+            let sync = LoginKeySync(of: name, in: scope, authorities: caFile, tokenFile: tokenFile)
             try await federation.use(needing: LoginCommand.feature) { client in
-                var outcomes: [Outcome] = []
-                var failed: [String] = []
-                for method in try await methods(at: client) {
-                    do {
-                        outcomes.append(try await sync(method, at: client))
-                    } catch {
-                        guard name == nil else { throw error }
-                        Console.complain("claviger: \(method.name): \(error)")
-                        failed.append(method.name)
-                    }
-                }
+                let (outcomes, failed) = try await sync.run(at: client)
                 let lines = outcomes.map {
                     "\(scope) \($0.method): the keys are \($0.changed ? "stored" : "unchanged") (\($0.keys))"
                 }
                 if !outcomes.isEmpty { try federation.output.item(outcomes, text: lines.joined(separator: "\n")) }
                 guard failed.isEmpty else {
                     throw CommandFailure("these methods keep their former keys: \(failed.joined(separator: ", "))")
-                }
-            }
-        }
-
-        private func methods(at client: FailoverClient) async throws -> [Claviger_V1_LoginMethod] {
-            var methods: [Claviger_V1_LoginMethod]
-            if let name {
-                methods = [try await client.loginMethod(name, in: scope).method]
-            } else {
-                methods = try await client.listLoginMethods(in: scope)
-            }
-            methods.removeAll { $0.keySource == nil }
-            guard !methods.isEmpty else {
-                let subject = name.map { "the method \($0) has no" } ?? "no login method of \(scope) has a"
-                throw CommandFailure("\(subject) discoveryURL or jwksURL, so there is nothing to fetch")
-            }
-            return methods
-        }
-
-        private func sync(_ listed: Claviger_V1_LoginMethod, at client: FailoverClient) async throws -> Outcome {
-            let fetcher = IssuerKeyFetcher(authorities: caFile, tokenFile: tokenFile)
-            var method = listed
-            var attempts = 0
-            while true {
-                attempts += 1
-                let keySet = try await fetcher.keySet(of: method)
-                do throws(ClientError) {
-                    let stored = try await client.setLoginKeys(of: method, to: keySet, in: scope)
-                    return Outcome(method: method.name, keys: stored.keyCount, changed: stored.changed)
-                } catch {
-                    guard error.code == .generationConflict, attempts < Self.maximumAttempts else { throw error }
-                }
-                method = try await client.loginMethod(method.name, in: scope).method
-                guard method.keySource != nil else {
-                    throw CommandFailure("the method was replaced meanwhile, and no longer has a URL for its keys")
                 }
             }
         }

@@ -1,7 +1,6 @@
 import Administration
 import ArgumentParser
 import ClientAPI
-import Topology
 import Verification
 
 /// `claviger placement`
@@ -65,18 +64,14 @@ struct PlacementCommand: ParsableCommand {
         }
 
         func run() async throws {
-            let first = try await federation.survey()
-            // One node may have answered before its wipe and another after it, so a violation must show again.
-            let isSuspect = !PlacementVerdict(first.evidence(withWipesOf: first)).violations.isEmpty
-            let survey = isSuspect ? try await federation.survey() : first
-            let verdict = PlacementVerdict(survey.evidence(withWipesOf: first))
-            // Without any answer, nothing was verified.
-            let hasAnswer = survey.federation.nodes.contains { survey.answer(of: $0.name) != nil }
-            let isClean = verdict.isClean(allowingGaps: allowUnreachable && hasAnswer)
+            let found = try await PlacementVerification(allowingGaps: allowUnreachable) {
+                try await federation.survey()
+            }
             try federation.output.item(
-                Result(verdict: verdict, isClean: isClean, formerHolders: FormerHolder.all(in: survey)),
-                text: verdict.text(survey))
-            guard isClean else { throw ExitCode(1) }
+                Result(
+                    verdict: found.verdict, isClean: found.isClean, formerHolders: FormerHolder.all(in: found.survey)),
+                text: found.verdict.text(found.survey))
+            guard found.isClean else { throw ExitCode(1) }
         }
     }
 }

@@ -1,12 +1,8 @@
 import Administration
 import ArgumentParser
 import ClientAPI
-import Compliance
 import Files
-import KeyModel
-import NIOCore
 import ProgramSupport
-import Topology
 
 /// `claviger policy`
 struct PolicyCommand: ParsableCommand {
@@ -189,78 +185,15 @@ struct PolicyPut: ParsableArguments {
 
     func run(_ federation: FederationOptions, placement: String = "") async throws {
         let document = try TextFile.read(file, limit: Self.limit)
-        let policy = try await federation.use { client in
-            if strict { try await check(document, placement: placement, by: client) }
-            let allowedNothing = await isKnownToAllowNothing(before: document, placement: placement, by: client)
-            let policy = try await put(document, placement: placement, by: client)
-            guard PolicyRow.mayTakeAccessAway(policy) else { return policy }
-            // A forbid stops grants too, so they outlast only the end of a permission.
-            let onlyAddsForbids = allowedNothing || policy.generation == 1
-            let remainders = await client.remainders(afterPolicyOf: placement)
-            remainders.filter { !onlyAddsForbids || $0.kind != Remainder.Kind.grants.rawValue }.warn()
-            return policy
+        let change = PolicyChange(name, in: placement, document: document)
+        let policy = try await federation.use {
+            try await change.store(expectedGeneration: expected.generation, isStrict: strict, by: $0)
         }
         PolicyRow.warn(of: [policy])
-        FederationOptions.warnOfWildcardsForDomains(in: document)
-        if placement.isEmpty, PolicyRow.namesTenant(document) {
-            Console.complain(
-                "warning: this policy names a tenant, and every node and every backup now has it, in every "
-                    + "jurisdiction: use names without a tenant for work on the federation")
-        }
-        await federation.warnOfOtherTrustDomains(in: document, placements: placement.isEmpty ? [] : [placement])
+        await change.warnOfNames(asking: federation)
         try federation.output.item(
             PolicyRow(policy),
             text: "\(placement.unlessEmpty ?? "federation") \(policy.name): generation \(policy.generation)")
-    }
-
-    /// Only a successor without permissions makes that likely enough to be worth a call.
-    private func isKnownToAllowNothing(before document: String, placement: String, by client: FailoverClient) async
-        -> Bool
-    {
-        guard !placement.isEmpty, PolicyRow.onlyForbids(document),
-            let former = try? await client.getPolicy(placement: placement, name: name, timeout: .seconds(2))
-        else { return false }
-        return PolicyRow.onlyForbids(former.document)
-    }
-
-    /// A node of 0.2 takes the words of a later release for mistakes, and cannot name the remedy.
-    private func put(_ document: String, placement: String, by client: FailoverClient) async throws
-        -> Claviger_V1_Policy
-    {
-        let refusal: ClientError
-        do throws(ClientError) {
-            return try await client.putPolicy(
-                placement: placement, name: name, document: document, expectedGeneration: expected.generation
-            ).policy
-        } catch {
-            refusal = error
-        }
-        let laterActions = Action.allCases.filter { $0.featureLevel >= FeatureLevel.resources }
-        let laterWords = [ActionGroup.secrets.rawValue] + laterActions.map(\.rawValue)
-        guard let word = refusal.wordRefusedInPolicy(among: laterWords) else { throw refusal }
-        do throws(ClientError) {
-            _ = try await client.checkPolicy(placement: placement, name: name, document: document)
-        } catch {
-            // Only a node of this release checks policies, so its refusal is about the document.
-            guard error.code == .unsupported else { throw error }
-        }
-        throw CommandFailure(
-            "nothing was stored, because a node runs a release without '\(word)': finish the upgrade first, by "
-                + "upgrading every node and running `claviger federation upgrade`")
-    }
-
-    /// A call of its own, because a node of 0.2 would ignore a field of the put and store the policy.
-    private func check(_ document: String, placement: String, by client: FailoverClient) async throws {
-        let defects: [String]
-        do throws(ClientError) {
-            defects = try await client.checkPolicy(placement: placement, name: name, document: document)
-        } catch {
-            guard error.code == .unsupported else { throw error }
-            throw CommandFailure("nothing was stored: the node runs an older release; upgrade it, or omit --strict")
-        }
-        guard !defects.isEmpty else { return }
-        for defect in defects { Console.complain("policy \(name): \(defect)") }
-        throw CommandFailure("nothing was stored: move those actions to a statement that can decide them")
     }
 }
 

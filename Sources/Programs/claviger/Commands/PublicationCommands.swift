@@ -134,17 +134,7 @@ struct PublicationCommand: ParsableCommand {
             guard row.needsRotation else { return }
             Console.complain(
                 "WARNING: the partner has version \(key.primaryVersion), which is still the primary version: "
-                    + Self.remedy(for: key))
-        }
-
-        private static func remedy(for key: KeyRow) -> String {
-            if key.awaitsPartners == true {
-                return "the new version waits for another partner, unless you run `claviger key rotate \(key.name) "
-                    + "--without-partners`"
-            }
-            if key.versions.last?.state == KeyStatus.pending.text { return "the new version waits for a holder" }
-            if key.imported { return "import new material with `claviger key import \(key.name) --new-version`" }
-            return key.enabled ? "run `claviger key rotate \(key.name)`" : "the key rotates when it is enabled"
+                    + PublicationRow.remedy(for: key))
         }
     }
 }

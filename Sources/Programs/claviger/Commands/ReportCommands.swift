@@ -5,7 +5,6 @@ import ClientAPI
 import Compliance
 import Files
 import Glibc
-import KeyModel
 import ProgramSupport
 
 extension ReportFormat: ExpressibleByArgument {}
@@ -52,15 +51,14 @@ struct ReportCommand: ParsableCommand {
             request.sizeLimit = UInt64(ReportSignature.largestInPages)
             let output = ReportOutput(format: format, path: out?.text)
             let count = try await federation.use { client in
-                try await client.report(request, limit: largestFile) { page, size in try output.add(page, of: size) }
+                try await client.report(request, limit: VerifiedReport.largestFile) { page, size in
+                    try output.add(page, of: size)
+                }
             }
             try output.finish()
             if strict, count > 0 { throw CommandFailure("the report has \(count) finding\(count == 1 ? "" : "s")") }
         }
     }
-
-    /// A report with its signature.
-    private static let largestFile = ReportSignature.largestInPages + ReportSignature.room
 
     /// Writes a signed report or receipt to a file, or to standard output.
     static func write(_ bytes: [UInt8], as format: ReportFormat, to path: String?) throws {
@@ -111,23 +109,8 @@ struct ReportCommand: ParsableCommand {
         @OptionGroup var placement: PlacementArgument
 
         func run() async throws {
-            let name = placement.name.text
-            let holders = try await federation.use { client in
-                let known = try await client.reportKeys(of: name)
-                var holders = known.holders
-                for node in known.missing {
-                    do throws(ClientError) {
-                        holders += try await client.reportKeys(of: name, at: node).holders.filter {
-                            !holders.contains($0)
-                        }
-                    } catch {
-                        Console.complain("warning: the public keys of \(node) are omitted: \(error)")
-                    }
-                }
-                return holders.sorted { $0.node < $1.node }
-            }
-            let entries = holders.map { HolderKeys.Entry(node: $0.node, publicKeys: Array($0.publicKeys)) }
-            try Console.emit(Array(HolderKeys(placement: name, holders: entries).text.utf8))
+            let keys = try await federation.use { try await $0.holderKeys(of: placement.name.text) }
+            try Console.emit(Array(keys.text.utf8))
         }
     }
 
@@ -144,24 +127,8 @@ struct ReportCommand: ParsableCommand {
         var keys: String
 
         func run() throws {
-            let trusted = try HolderKeys(parsing: TextFile.read(keys, limit: HolderKeys.largest), source: keys)
-            let verifier = try ReportVerifier()
-            // UTF-16 takes twice the room.
-            try TextFile.readInPieces(report, limit: 2 * largestFile) { verifier.add($0) }
-            let found: (signer: HolderKeys.Entry, digest: [UInt8], purpose: ReportSignature.Purpose)
-            do {
-                found = try verifier.finish(by: trusted.holders)
-            } catch {
-                throw CommandFailure("\(report): not verified: \(error.message)")
-            }
-            // A node can hold several placements, and signs for all with the same keys.
-            let subject = DocumentPlacement.find(in: verifier.beginning, purpose: found.purpose)
-            if let subject, subject != trusted.placement {
-                throw CommandFailure(
-                    "\(report): not verified: it is about placement \(subject), but \(keys) has the keys of "
-                        + "\(trusted.placement); get the right keys with 'claviger report public-keys \(subject)'")
-            }
-            let node = found.signer.node
+            let found = try VerifiedReport(at: report, keys: keys)
+            let node = found.signer
             let digest = Hexadecimal.encode(found.digest)
             // Scripts written against 0.2 read the line about a report.
             let signed =
@@ -171,8 +138,8 @@ struct ReportCommand: ParsableCommand {
                 case .drill: "a report on a drill, signed"
                 }
             try Output(global.output).item(
-                ["signer": node, "placement": trusted.placement, "sha256": digest, "document": found.purpose.rawValue],
-                text: "\(report): \(signed) by \(node), a holder of placement \(trusted.placement); SHA-256 \(digest)")
+                ["signer": node, "placement": found.placement, "sha256": digest, "document": found.purpose.rawValue],
+                text: "\(report): \(signed) by \(node), a holder of placement \(found.placement); SHA-256 \(digest)")
         }
     }
 }

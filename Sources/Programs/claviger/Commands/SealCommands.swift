@@ -1,13 +1,7 @@
 import Administration
 import ArgumentParser
 import Compliance
-import Files
-import FoundationEssentials
-import Glibc
-import KeyCrypto
-import KeyFormats
 import SealControl
-import UnaryGRPC
 
 /// `claviger seal`
 struct SealCommand: ParsableCommand {
@@ -22,7 +16,7 @@ struct SealCommand: ParsableCommand {
 
         @OptionGroup var node: SealOptions
 
-        func run() async throws { try node.show(await node.call(.list)) }
+        func run() async throws { try node.show(await node.seals().call(.list)) }
     }
 
     struct Add: AsyncParsableCommand {
@@ -32,7 +26,7 @@ struct SealCommand: ParsableCommand {
         @OptionGroup var node: SealOptions
         @Argument(help: "The seal's name in the seals file.") var name: RequiredName
 
-        func run() async throws { try node.show(await node.call(.add, [name.text])) }
+        func run() async throws { try node.show(await node.seals().call(.add, [name.text])) }
     }
 
     struct Prove: AsyncParsableCommand {
@@ -54,21 +48,11 @@ struct SealCommand: ParsableCommand {
         }
 
         func run() async throws {
-            if let key { return try node.show(await node.unlock(names[0], with: key)) }
-            let answer = try await node.call(.prove, names)
-            if let escrow = answer.seals.first(where: { $0.kind == "escrow" && names.contains($0.name) }) {
-                throw CommandFailure(
-                    "\(escrow.name) is an escrow, which can only be tested with its private key: specify --key")
-            }
+            if let key { return try node.show(await node.seals().unlock(names[0], with: key)) }
+            let answer = try await node.seals().call(.prove, names)
+            try answer.refuseEscrows(among: names)
             try node.show(answer)
-            let failing = answer.seals.filter { !$0.problem.isEmpty && (names.isEmpty || names.contains($0.name)) }
-            guard failing.isEmpty else {
-                throw CommandFailure("not proved: \(failing.map(\.name).joined(separator: ", "))")
-            }
-            // A new node that waits for its seals has none to prove yet.
-            guard !answer.sealed else {
-                throw CommandFailure("not proved: the node is sealed; see its log for the reason")
-            }
+            try answer.requireProof(of: names)
         }
     }
 
@@ -82,7 +66,7 @@ struct SealCommand: ParsableCommand {
         @Argument(help: "The seals to remove.") var names: [String]
 
         func run() async throws {
-            try node.show(await node.call(.remove, names))
+            try node.show(await node.seals().call(.remove, names))
             [RemainderRow].after(.seals).warn()
         }
     }
@@ -94,7 +78,7 @@ struct SealCommand: ParsableCommand {
         @OptionGroup var node: SealOptions
 
         func run() async throws {
-            try node.show(await node.call(.rotate))
+            try node.show(await node.seals().call(.rotate))
             [RemainderRow].after(.seals).warn()
         }
     }
@@ -108,17 +92,9 @@ struct SealCommand: ParsableCommand {
         @Argument(help: "The seals to rewrap. The default is all key services.") var names: [String] = []
 
         func run() async throws {
-            let answer = try await node.call(.rewrap, names)
+            let answer = try await node.seals().call(.rewrap, names)
             try node.show(answer)
-            // Only key services have a result of a rewrap.
-            let failing = answer.seals.filter { seal in
-                let hasFailed = !seal.rewrapProblem.isEmpty || (seal.rewrappedAt > 0 && !seal.problem.isEmpty)
-                return hasFailed && (names.isEmpty || names.contains(seal.name))
-            }
-            guard failing.isEmpty else {
-                throw CommandFailure(
-                    "not rewrapped: \(failing.map(\.name).joined(separator: ", ")); destroy no version of the key yet")
-            }
+            try answer.requireRewrap(of: names)
         }
     }
 
@@ -137,7 +113,7 @@ struct SealCommand: ParsableCommand {
         @Argument(help: "The name of the escrow.") var name: RequiredName
         @Option(help: ArgumentHelp("The escrow's private key, in PEM or DER.", valueName: "file")) var key: String
 
-        func run() async throws { try node.show(await node.unlock(name.text, with: key)) }
+        func run() async throws { try node.show(await node.seals().unlock(name.text, with: key)) }
     }
 }
 
@@ -146,43 +122,14 @@ struct SealOptions: ParsableArguments {
     @OptionGroup var global: GlobalOptions
     @Option(help: ArgumentHelp("The node's data directory.", valueName: "dir")) var data = "/var/lib/claviger"
 
-    func call(
-        _ method: SealMethod, _ names: [String] = [], rootKey: [UInt8] = []
-    ) async throws -> Claviger_V1_SealResponse {
+    /// Says once that `--endpoint` does not choose the node.
+    func seals() -> NodeSeals {
         if !global.endpoint.isEmpty {
             Invocation.notify(
                 "--endpoint has no effect: this command acts on the node of this machine whose data is in \(data)",
                 once: true)
         }
-        let client = SealClient(data: data)
-        guard access(client.socketPath, W_OK) == 0 else {
-            let code = errno
-            let absence =
-                "no node is running there, or the node has version 0.2 or older and runs without --seals; check --data"
-            let advice = code == EACCES ? "run this command as root or as the node's user" : absence
-            throw CommandFailure("\(client.socketPath): \(SystemError.phrase(for: code)); \(advice)")
-        }
-        var request = Claviger_V1_SealRequest()
-        request.names = names
-        request.rootKey = Data(rootKey)
-        do {
-            return try await client.call(method, request)
-        } catch let status as GRPCStatus {
-            throw CommandFailure(status.message)
-        }
-    }
-
-    /// Unwraps the root key here, so that the private key reaches no node.
-    func unlock(_ name: String, with path: String) async throws -> Claviger_V1_SealResponse {
-        guard let seal = try await call(.list).seals.first(where: { $0.name == name && !$0.publicKey.isEmpty }) else {
-            throw CommandFailure("the node has no escrow \(name)")
-        }
-        let key = try Input.keyFile(path).privateKey().material
-        let type = try KeyType.publicKey(parsing: Array(seal.publicKey)).type
-        guard let root = try? KeyTransport.unwrap(Array(seal.wrappedRootKey), with: key, of: type) else {
-            throw CommandFailure("\(path) is not the private key of the escrow \(name)")
-        }
-        return try await call(.unseal, [name], rootKey: root.revealed())
+        return NodeSeals(data: data)
     }
 
     func show(_ answer: Claviger_V1_SealResponse) throws {
@@ -209,8 +156,7 @@ private struct SealReport: Encodable {
         init(_ seal: Claviger_V1_NodeSeal) {
             name = seal.name
             kind = seal.kind
-            state =
-                !seal.added ? "not added" : !seal.problem.isEmpty ? "failing" : seal.provedAt > 0 ? "ok" : "not proved"
+            state = seal.stateText
             proved = Timestamp.text(seal.provedAt)
             problem = seal.problem.unlessEmpty
             keyVersion = seal.keyVersion.unlessEmpty

@@ -3,9 +3,6 @@ import ArgumentParser
 import Bytes
 import ClientAPI
 import Compliance
-import FoundationEssentials
-import KeyModel
-import ProgramSupport
 
 extension SecretsCommand {
     struct Delete: AsyncParsableCommand {
@@ -126,63 +123,10 @@ extension SecretsCommand {
     }
 }
 
-/// The versions that a command is about. Nodes ignore versions that do not exist, so a mistyped name or number would
-/// otherwise pass for a success.
-private struct SecretTarget {
-    private struct Row: Encodable {
-        let name: String
-        let change: String
-        let versions: [UInt64]
-        let whole: Bool
-        /// False if the caller may not describe the secret.
-        let checked: Bool
-    }
-
-    private let name: String
-    private let numbers: [UInt64]
-    private let isWhole: Bool
-    /// Nil if the caller may not describe the secret.
-    private let found: [Claviger_V1_SecretVersion]?
-
-    /// No numbers stand for the current version, unless the whole secret is meant.
-    init(_ numbers: [UInt64], isWhole: Bool = false, of name: String, by client: FailoverClient) async throws {
-        self.name = name
-        self.isWhole = isWhole
-        var secret: Claviger_V1_Secret?
-        do {
-            secret = try await client.describeSecret(name)
-        } catch {
-            guard error.code == .permissionDenied else { throw error }
-        }
-        guard let secret else {
-            self.numbers = numbers
-            found = nil
-            return
-        }
-        let kept = secret.versions.map(\.number)
-        let wanted = isWhole ? kept : numbers.isEmpty ? [secret.currentVersion] : numbers
-        if let missing = wanted.first(where: { !kept.contains($0) }) {
-            let problem = kept.isEmpty ? "no version" : "no version \(missing); its versions are \(VersionSet(kept))"
-            throw CommandFailure("\(name) has \(problem)")
-        }
-        self.numbers = wanted
-        found = secret.versions.filter { wanted.contains($0.number) }
-    }
-
-    var words: String {
-        if isWhole { return "\(name) with all its versions" }
-        guard !numbers.isEmpty else { return "the current version of \(name)" }
-        return "\(Set(numbers).count == 1 ? "version" : "versions") \(VersionSet(numbers)) of \(name)"
-    }
-
-    func requireValues() throws {
-        guard let destroyed = found?.first(where: \.destroyed) else { return }
-        throw CommandFailure("version \(destroyed.number) of \(name) is destroyed, and that cannot be undone")
-    }
-
-    func report(_ change: String, to output: Output) throws {
-        let row = Row(name: name, change: change, versions: numbers, whole: isWhole, checked: found != nil)
-        let caveat = found == nil ? ", as far as that existed: checking it requires describeSecret" : ""
+extension SecretTarget {
+    fileprivate func report(_ change: String, to output: Output) throws {
+        let row = row(after: change)
+        let caveat = row.checked ? "" : ", as far as that existed: checking it requires describeSecret"
         try output.item(row, text: "\(change) \(words)\(caveat)")
     }
 }

@@ -1,12 +1,7 @@
 import Administration
 import ArgumentParser
-import Bytes
-import ClientAPI
-import Files
-import FoundationEssentials
 import Identity
 import ProgramSupport
-import SwiftProtobuf
 
 /// `claviger approval sign`
 struct SignApproval: ParsableCommand {
@@ -29,35 +24,10 @@ struct SignApproval: ParsableCommand {
 
     func run() throws {
         let key = try ApproverKey(path: key)
-        // Mail changes the ends of lines, and the signature is over the text that the node makes.
-        let lines = try TextFile.read(request, limit: 64 << 10, droppingMark: true).split(whereSeparator: \.isNewline)
-            .map { String($0.reversed().drop(while: \.isWhitespace).reversed()) }.filter { !$0.isEmpty }
-        let text = lines.joined(separator: "\n") + "\n"
-        guard lines.first == "claviger approval request v1",
-            lines.contains(where: { $0.hasPrefix("change: recover ") }),
-            text.utf8.allSatisfy({ $0 == 0x0a || (0x20...0x7e).contains($0) })
-        else { throw CommandFailure("\(request) is not a request of `claviger placement recover`") }
+        let text = try SignedApproval.request(at: request)
         Console.complain(text)
         if !yes { try Consent.ask("Approve this request?", otherwise: "nothing was signed") }
-        let words = [key.publicKey, try key.sign(text, approving: true)].map(Hexadecimal.encode)
-        try PrivateFile.write(([SignedApproval.mark] + words).joined(separator: "\n") + "\n", to: out, mode: 0o644)
+        try SignedApproval.write(approving: text, with: key, to: out)
         try Output(global.output).item(["approval": out], text: "\(out): signed")
-    }
-}
-
-/// The file of an approval: a mark, the public key and the signature.
-enum SignedApproval {
-    static let mark = "claviger-signed-approval-v1"
-
-    static func read(_ path: String) throws -> Claviger_V1_RecoverRequest.Approval {
-        let words = try TextFile.read(path, limit: 4096, droppingMark: true).split(whereSeparator: \.isWhitespace)
-        let parts = words.dropFirst().compactMap { Hexadecimal.decode($0.lowercased()) }
-        guard words.count == 3, words[0].lowercased() == mark, parts.count == 2 else {
-            throw CommandFailure("\(path) was not written by `claviger approval sign`")
-        }
-        return .with {
-            $0.publicKey = Data(parts[0])
-            $0.signature = Data(parts[1])
-        }
     }
 }

@@ -1,7 +1,6 @@
 import Administration
 import ArgumentParser
 import ClientAPI
-import KeyModel
 import ProgramSupport
 
 /// `claviger subscription`
@@ -35,33 +34,8 @@ struct SubscriptionCommand: ParsableCommand {
                     try await $0.subscribe(copy.name, to: from, of: partner)
                 })
             try copy.federation.output.item(row, text: Output.table(SubscriptionRow.columns, of: [row]))
-            let state = Subscription.State(rawValue: row.state) ?? .waiting
-            guard state != .live else {
-                if let problem = row.lastError { Console.complain("WARNING: \(TerminalText.line(problem))") }
-                return
-            }
-            let cause = Self.causes[state] ?? row.lastError ?? "no pull has brought a lease yet"
-            guard [.waiting, .unpublished, .withheld, .leaseEnded].contains(state) else {
-                throw CommandFailure("the subscription exists, but will get no copy: \(cause)")
-            }
-            Console.complain("WARNING: the subscription exists, but has no usable copy: \(cause)")
+            if let warning = try row.warningAfterCreation() { Console.complain("WARNING: \(warning)") }
         }
-
-        private static let startOver =
-            "The present copy may have versions that the partner has lost. Re-encrypt their data with `claviger "
-            + "reencrypt KEY --from COPY` before the lease ends. Only then remove the subscription, and subscribe again"
-
-        private static let causes: [Subscription.State: String] = [
-            .unpublished:
-                "the partner does not publish a key of this name to this placement. The copy arrives once it does",
-            .withheld: "the partner's rules do not allow the jurisdictions of this placement",
-            .superseded:
-                "the partner has heard from a newer subscription: check this federation's clocks. \(startOver)",
-            .diverged: "the partner's versions no longer match the copy's. \(startOver)",
-            .revoked: "the partner has revoked the publication. Subscribe again after it has published the key again",
-            .destroyed: "the partner has destroyed the key",
-            .keyExists: "another key of this placement has the ID of the partner's key",
-        ]
     }
 
     struct List: AsyncParsableCommand {

@@ -44,18 +44,11 @@ enum TurnoverCommands {
         func run() async throws {
             var isStuck = false
             try await placement.show { client in
-                var status = try await client.requestTurnover(of: placement.name, tenantKeys: tenantKeys)
-                var changed = ContinuousClock.now
-                while wait, !status.complete, !isStuck {
-                    try await Task.sleep(for: .milliseconds(500))
-                    let next = try await client.epochs(of: placement.name)
-                    if next != status {
-                        status = next
-                        changed = .now
-                    }
-                    isStuck = .now - changed > .seconds(600)
-                }
-                return status
+                let begun = try await client.requestTurnover(of: placement.name, tenantKeys: tenantKeys)
+                guard wait else { return begun }
+                let end = try await client.awaitTurnover(of: placement.name, from: begun)
+                isStuck = end.isStuck
+                return end.status
             }
             if isStuck { throw CommandFailure("the turnover is not complete yet; it continues automatically") }
         }
@@ -129,25 +122,7 @@ enum TurnoverCommands {
         var incarnation: UInt32 = 1
 
         func run() async throws {
-            try await placement.show { client in
-                do throws(ClientError) {
-                    return try await client.attestWipe(of: node, incarnation: incarnation, in: placement.name)
-                } catch {
-                    guard error.code == .keyNotFound, let advice = await otherIncarnations(client) else { throw error }
-                    throw CommandFailure("\(error); \(advice)")
-                }
-            }
-        }
-
-        /// Nil unless the node is a former holder with other disks only.
-        private func otherIncarnations(_ client: FailoverClient) async -> String? {
-            guard let epochs = try? await client.epochs(of: placement.name) else { return nil }
-            let listed = Set(epochs.formerHolders.filter { $0.node == node }.map(\.incarnation))
-            guard !listed.isEmpty, !listed.contains(incarnation) else { return nil }
-            let options = listed.sorted().map { "--incarnation \(WipeRow.text(ofIncarnation: $0))" }.joined(
-                separator: " or ")
-            return "\(node) is listed, but not with incarnation \(WipeRow.text(ofIncarnation: incarnation)): "
-                + "specify \(options)"
+            try await placement.show { try await $0.attestWipe(ofDisk: incarnation, of: node, in: placement.name) }
         }
     }
 }

@@ -18,20 +18,6 @@ extension FederationOptions {
         }
     }
 
-    /// Names the copies that go on although a partner's authority or node is revoked. `name` is the certificate's, if
-    /// it is known. Without `placements`, the partners of all count.
-    func warnOfCopies(
-        afterRevoking subject: String, named name: SPIFFEID?, in placements: [String]? = nil, by client: FailoverClient
-    ) async {
-        let own = try? identity().summary().identity?.trustDomain
-        guard name == nil || name?.trustDomain != own else { return }
-        for (placement, partner) in await partners(in: placements) {
-            let isItsNode = name?.trustDomain == partner.trustDomain && name?.nodeName != nil
-            guard isItsNode || partner.authorities.contains(where: { $0.keyFingerprint == subject }) else { continue }
-            await client.copies(sharedWith: partner.name, in: placement).warn()
-        }
-    }
-
     /// A user of `placement/tenant`, whose trust domain is that of the identity that calls.
     func user(_ name: String, of scope: String) -> Concerned {
         guard let domain = try? identity().summary().identity?.trustDomain else { return .unnamed }

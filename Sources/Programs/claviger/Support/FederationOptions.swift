@@ -5,15 +5,17 @@ import Files
 import Glibc
 import Identity
 import LocalDeployment
+import LocalJobs
 import NIOCore
 import ProgramSupport
 import Topology
+import TopologyJobs
 import TraceContext
 import Transport
 
 /// Which federation a command calls, and how: the endpoints and the identity of the global options, or else those of a
 /// local federation.
-struct FederationOptions: ParsableArguments {
+struct FederationOptions: ParsableArguments, FederationConnector {
     @OptionGroup var global: GlobalOptions
 
     @Option(
@@ -48,18 +50,10 @@ struct FederationOptions: ParsableArguments {
         }
     }
 
-    /// Runs the body with a client.
-    func use<Result>(_ body: (FailoverClient) async throws -> Result) async throws -> Result {
-        do {
-            return try await client().use(body)
-        } catch let error as ClientError {
-            advise(onFailedHandshakes: error.unreached.map(\.cause))
-            throw error
-        }
-    }
+    func connect() async throws -> FailoverClient { try await client() }
 
     /// Adds what only the command knows: the caller's name, and whether it has a partner's file.
-    private func advise(onFailedHandshakes causes: [ConnectionFailure.Cause]) {
+    func advise(onFailedHandshakes causes: [ConnectionFailure.Cause]) {
         let isCallerRefused = causes.contains { if case .ownCertificateRefused = $0 { true } else { false } }
         let isNodeForeign = causes.contains {
             if case .authorityUnknown(let file) = $0 { !file.isEmpty } else { false }
@@ -189,31 +183,5 @@ extension LocalLayout {
     /// The directory of an option, of the environment, or `.local`.
     init(named directory: String?) throws {
         try self.init(directory ?? EnvironmentVariable.directory.value ?? ".local")
-    }
-
-    /// Where the nodes are. An edited topology may not be applied yet: then the former endpoints count too, and all
-    /// are without names, so that the client follows the nodes.
-    func endpoints(of topology: FederationTopology) -> [ClientEndpoint] {
-        guard let applied = try? FederationTopology.load(from: appliedTopologyPath),
-            applied.endpoints != topology.endpoints
-        else { return topology.endpoints }
-        return (applied.endpoints + topology.endpoints).map { ClientEndpoint(host: $0.host, port: $0.port) }
-    }
-
-    /// The topology that a checkout has, from its root.
-    static let checkoutTopologyPath = "topology/local.yaml"
-
-    /// The topology that was last used in the directory, or the one that a checkout has.
-    ///
-    /// - Parameter remedy: how the command names another file, for the error if there is none.
-    func topologyPath(remedy: String) throws -> String {
-        let recorded = recordedTopologyPath()
-        let path = recorded ?? Self.checkoutTopologyPath
-        if TextFile.exists(path) { return path }
-        let problem =
-            recorded == nil
-            ? "\(root) has no local federation, and the default topology \(path) is not in the current directory"
-            : "\(path), the topology of the local federation in \(root), cannot be found"
-        throw CommandFailure("\(problem): \(remedy), or specify another federation's directory with --dir")
     }
 }

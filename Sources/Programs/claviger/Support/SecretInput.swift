@@ -1,16 +1,9 @@
 import Administration
 import ArgumentParser
-import Files
-import FoundationEssentials
-import KeyModel
-import ProgramSupport
 import StrictJSON
 
 /// The value of a secret, from arguments, files and standard input. No message quotes an argument that may be a value.
 struct SecretInput: ParsableArguments {
-    /// A file may have white space that the stored value lacks.
-    private static let fileBytes = 4 << 20
-
     @Argument(
         help: ArgumentHelp(
             "A field. FIELD=@FILE takes its text from a file, and FIELD=- from standard input. Write \\@ and \\- for "
@@ -36,20 +29,10 @@ struct SecretInput: ParsableArguments {
 
     /// The fields of `--file`, then those of the arguments, then `null` for each name in `removed`.
     func value(removing removed: [String] = []) throws -> [UInt8] {
-        var members = try file.map(Self.members(ofFile:)) ?? []
+        var members = try file.map(SecretFields.members(ofFile:)) ?? []
         for pair in try pairs() { members.append((pair.name, .string(try text(of: pair.value, for: pair.name)))) }
         for name in removed { members.append((name, .null)) }
-        var names: Set<[UInt8]> = []
-        for member in members where !names.insert(Array(member.key.utf8)).inserted {
-            throw CommandFailure("the field '\(member.key)' is specified twice")
-        }
-        let bytes = JSON.object(members).bytes
-        guard bytes.count <= SecretLimits.valueBytes else {
-            throw CommandFailure(
-                "the value has \(bytes.count) bytes as JSON, and the limit is \(SecretLimits.valueBytes): split it "
-                    + "into several secrets")
-        }
-        return bytes
+        return try SecretFields.value(of: members)
     }
 
     private func pairs() throws -> [(name: String, value: String)] {
@@ -74,50 +57,11 @@ struct SecretInput: ParsableArguments {
         return value.utf8.first == UInt8(ascii: "@") ? String(decoding: value.utf8.dropFirst(), as: UTF8.self) : nil
     }
 
-    /// A file is taken byte for byte, because its line ends and its marks can be part of a key.
     private func text(of value: String, for field: String) throws -> String {
         guard let path = Self.source(of: value) else {
             let isEscaped = value.utf8.starts(with: "\\@".utf8) || value == "\\-"
             return isEscaped ? String(decoding: value.utf8.dropFirst(), as: UTF8.self) : value
         }
-        guard path == "-" || TextFile.exists(path) else {
-            throw CommandFailure("the field '\(field)' names a file that does not exist; write \\@ for a leading @")
-        }
-        let bytes = try Input.read(
-            path == "-" ? nil : path, limit: SecretLimits.valueBytes, advice: ", the most that a secret holds")
-        guard path != "-" || !bytes.isEmpty else {
-            throw CommandFailure("standard input is empty; for an empty value, write \(field)=")
-        }
-        if base64 { return Data(bytes).base64EncodedString() }
-        guard let text = String(validating: bytes, as: UTF8.self), !bytes.contains(0) else {
-            throw CommandFailure(
-                "the input for the field '\(field)' is not UTF-8 text; add --base64 to store any bytes")
-        }
-        if bytes.firstIndex(of: UInt8(ascii: "\n")) == bytes.count - 1 {
-            Console.complain("note: the field '\(field)' ends with a line break, which is stored with it")
-        }
-        if bytes.starts(with: [0xEF, 0xBB, 0xBF]) {
-            Console.complain("note: the field '\(field)' begins with a byte-order mark, which is stored with it")
-        }
-        return text
-    }
-
-    private static func members(ofFile path: String) throws -> [(key: String, value: JSON)] {
-        let source = path == "-" ? "standard input" : path
-        let bytes = try Input.read(path == "-" ? nil : path, limit: fileBytes, advice: "; a secret holds 1 MiB")
-        let text = Array(try TextFile.decode(bytes, source: source, droppingMark: true).utf8)
-        let example = #"a secret is a JSON object, such as {"password": "..."}"#
-        guard !text.isEmpty else { throw CommandFailure("\(source) is empty; \(example)") }
-        let json: JSON
-        do {
-            json = try JSON(parsing: text)
-        } catch {
-            let line = text.prefix(error.offset).count { $0 == UInt8(ascii: "\n") } + 1
-            throw CommandFailure(
-                "\(source): line \(line): \(error.problem); \(example). To store the file as one field, use FIELD=@FILE"
-            )
-        }
-        guard case .object(let members) = json else { throw CommandFailure("\(source) has no object; \(example)") }
-        return members
+        return try SecretFields.text(ofFile: path, for: field, asBase64: base64)
     }
 }

@@ -1,16 +1,17 @@
-import ClientAPI
-import FoundationEssentials
+package import ClientAPI
 
 /// This federation's copy of a partner's key. Its ciphertexts name the owner's placement.
-struct KeyCopy: Sendable {
+package struct KeyCopy: Sendable {
     private let subscription: Claviger_V1_Subscription
 
-    var name: String { subscription.name }
+    package var name: String { subscription.name }
     var placement: String { CiphertextRoute.placement(ofKey: name) ?? "" }
-    var summary: String { "\(name) is a copy of \(subscription.source) from the partner \(subscription.partner)." }
+    package var summary: String {
+        "\(name) is a copy of \(subscription.source) from the partner \(subscription.partner)."
+    }
 
     /// The copies that the caller may list, by name. The requests tell a placement nothing about another one.
-    static func all(in placements: [String], by client: FailoverClient) async -> [KeyCopy] {
+    package static func all(in placements: [String], by client: FailoverClient) async -> [KeyCopy] {
         await withTaskGroup(of: [Claviger_V1_Subscription].self) { group in
             for placement in placements {
                 // A placement that does not answer leaves its copies without names, which the report notes.
@@ -24,21 +25,22 @@ struct KeyCopy: Sendable {
 
     /// The state of the subscription `name` if it has no material, and the ciphertext is of another placement. A node
     /// does not say that in its refusal, because the caller may have no right to the name.
-    static func stateOfMissingCopy(_ name: String, for ciphertext: [UInt8], by client: FailoverClient) async -> String?
+    package static func stateOfMissingCopy(_ name: String, for ciphertext: [UInt8], by client: FailoverClient) async
+        -> String?
     {
         guard let own = CiphertextRoute.placement(ofKey: name),
-            CiphertextRoute.placement(ofCiphertext: ciphertext) ?? own != own
+            let named = CiphertextRoute.placement(ofCiphertext: ciphertext), named != own
         else { return nil }
         return try? await client.subscriptions(in: name).first { $0.name == name && $0.versions.isEmpty }?.state
     }
 
     /// Whether this is the key that a ciphertext's header names.
-    func isKey(_ keyID: [UInt8], of placement: String) -> Bool {
+    package func isKey(_ keyID: [UInt8], of placement: String) -> Bool {
         subscription.keyID.elementsEqual(keyID) && CiphertextRoute.placement(ofKey: subscription.source) == placement
     }
 
     /// Nil if the copy has the version's material.
-    func warning(aboutObjectsUnder version: UInt32) -> String? {
+    package func warning(aboutObjectsUnder version: UInt32) -> String? {
         guard !subscription.versions.contains(version) else { return nil }
         return "objects under version \(version) of \(name) need a version that the copy does not have: see `claviger "
             + "subscription list \(placement)`"

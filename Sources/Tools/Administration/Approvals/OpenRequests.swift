@@ -1,17 +1,16 @@
 import Bytes
-import ClientAPI
-import FoundationEssentials
+package import ClientAPI
 import NIOCore
 import ProgramSupport
 
 /// The requests for approval that were open before a command which may close some. Approvers would otherwise find
 /// them gone, and not know why. It is empty for a caller who may not list them.
-struct OpenRequests {
+package struct OpenRequests {
     private let placement: String
     private let requests: [Claviger_V1_Approval]
 
     /// `scope` is a placement, or a name in one.
-    init(in scope: String, by client: FailoverClient) async {
+    package init(in scope: String, by client: FailoverClient) async {
         let placement = String(scope.prefix { $0 != "/" })
         let answer = try? await client.listApprovals(placement: placement, timeout: .seconds(1))
         self.placement = placement
@@ -19,7 +18,7 @@ struct OpenRequests {
     }
 
     /// Names those that are no longer open.
-    func reportClosed(by client: FailoverClient) async {
+    package func reportClosed(by client: FailoverClient) async {
         guard !requests.isEmpty, let answer = try? await client.listApprovals(placement: placement) else { return }
         let remaining = answer.requests.map(\.id)
         for request in requests where !remaining.contains(request.id) {

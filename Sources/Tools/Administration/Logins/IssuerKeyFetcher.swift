@@ -1,9 +1,7 @@
 import Addressing
-import Administration
 import ClientAPI
 import Files
 import HTTPClient
-import NIOCore
 import NIOHTTP1
 import StrictJSON
 

@@ -1,17 +1,16 @@
-import ClientAPI
-import Files
+package import ClientAPI
 import Identity
 import NIOCore
 import ProgramSupport
-import Topology
+package import Topology
 
 /// Warns of names that match nobody. A forbid or a revocation with such a name protects nothing.
-extension FederationOptions {
+extension FederationConnector {
     /// Warns of each trust domain in a text that is neither the caller's nor a partner's. Without `placements`, the
     /// partners of all count.
-    func warnOfOtherTrustDomains(in text: String, placements: [String]? = nil) async {
+    package func warnOfOtherTrustDomains(in text: String, placements: [String]? = nil) async {
         guard let own = try? identity().summary().identity?.trustDomain else { return }
-        let domains = Self.names(in: text).map { name in String(name.prefix { $0 != "/" }) }
+        let domains = PrincipalNames.names(in: text).map { name in String(name.prefix { $0 != "/" }) }
         let others = Set(domains).subtracting([own])
         guard !others.isEmpty else { return }
         let known = await partners(in: placements).map(\.partner)
@@ -23,15 +22,15 @@ extension FederationOptions {
     }
 
     /// Warns unless a caller can have this name. `scope` is a placement or a name in one, or empty for the federation.
-    func warnOfUnknownPrincipal(_ principal: String, in scope: String) async {
-        guard Self.warnUnlessCaller(principal) else { return }
+    package func warnOfUnknownPrincipal(_ principal: String, in scope: String) async {
+        guard PrincipalNames.warnUnlessCaller(principal) else { return }
         await warnOfOtherTrustDomains(in: principal, placements: scope.split(separator: "/").prefix(1).map(String.init))
     }
 
     /// As above, for a role in which a partner's principals cannot call. `consequence` says what follows for those.
-    func warnOfOutsiders(among principals: [String], in placement: String, consequence: String) async {
+    package func warnOfOutsiders(among principals: [String], in placement: String, consequence: String) async {
         guard let own = try? identity().summary().identity?.trustDomain else { return }
-        for principal in principals where Self.warnUnlessCaller(principal) {
+        for principal in principals where PrincipalNames.warnUnlessCaller(principal) {
             guard let domain = (try? SPIFFEID(principal))?.trustDomain, domain != own else { continue }
             let known = await partners(in: [placement]).map(\.partner)
             if let partner = known.first(where: { $0.trustDomain == domain }) {
@@ -42,14 +41,16 @@ extension FederationOptions {
         }
     }
 
-    func warnOfOutsiders(amongCustodians custodians: [Claviger_V1_BackupCustodian], in placement: String) async {
+    /// As above, for the custodians of a placement's backups.
+    package func warnOfOutsiders(amongCustodians custodians: [Claviger_V1_BackupCustodian], in placement: String) async
+    {
         await warnOfOutsiders(
             among: custodians.map(\.principal), in: placement,
             consequence: "it cannot call as a custodian, but its key opens a share of each backup")
     }
 
     /// The fingerprint of a partner's file has the form of a key's, and `partner list` shows it.
-    func warnIfFingerprintOfPartner(_ key: String) async {
+    package func warnIfFingerprintOfPartner(_ key: String) async {
         for (placement, partner) in await partners(in: nil) where partner.fingerprint == key {
             let keys = partner.authorities.map(\.keyFingerprint).joined(separator: ", ")
             Console.complain(
@@ -59,36 +60,18 @@ extension FederationOptions {
         }
     }
 
-    /// Returns whether the text is a SPIFFE ID with a path.
-    @discardableResult
-    static func warnUnlessCaller(_ principal: String) -> Bool {
-        do throws(LocatedError) {
-            let name = try SPIFFEID(principal)
-            guard name.segments.isEmpty else { return true }
-            Console.complain(
-                "warning: \(principal) has no path, so it names a trust domain and no caller. To shut out all callers "
-                    + "of a partner, run `claviger partner remove`")
-        } catch {
-            Console.complain("warning: no caller's certificate can have this name: \(error.problem)")
+    /// Names the copies that go on although a partner's authority or node is revoked. `name` is the certificate's, if
+    /// it is known. Without `placements`, the partners of all count.
+    package func warnOfCopies(
+        afterRevoking subject: String, named name: SPIFFEID?, in placements: [String]? = nil, by client: FailoverClient
+    ) async {
+        let own = try? identity().summary().identity?.trustDomain
+        guard name == nil || name?.trustDomain != own else { return }
+        for (placement, partner) in await partners(in: placements) {
+            let isItsNode = name?.trustDomain == partner.trustDomain && name?.nodeName != nil
+            guard isItsNode || partner.authorities.contains(where: { $0.keyFingerprint == subject }) else { continue }
+            await client.copies(sharedWith: partner.name, in: placement).warn()
         }
-        return false
-    }
-
-    /// Warns of patterns that seem to cover a whole trust domain.
-    static func warnOfWildcardsForDomains(in text: String) {
-        for name in Set(names(in: text)).sorted() where name.drop(while: { $0 != "/" }) == "/*" {
-            Console.complain(
-                "warning: a * matches one segment, so spiffe://\(name) does not match spiffe://\(name.dropLast())"
-                    + "workload/NAME: write a pattern for each length of path")
-        }
-    }
-
-    /// What follows each `spiffe://` in a document, outside of its comments.
-    private static func names(in text: String) -> [String] {
-        let scheme = "spiffe://"
-        let lines = text.split(whereSeparator: \.isNewline).map { $0.prefix { $0 != "#" } }
-        let words = lines.flatMap { $0.split { $0.isWhitespace || "\"',[]".contains($0) } }
-        return words.filter { $0.hasPrefix(scheme) }.map { String($0.dropFirst(scheme.count)) }
     }
 
     private static func remark(on domain: String, among partners: [Claviger_V1_Partner]) -> String {
@@ -99,11 +82,9 @@ extension FederationOptions {
         return ". Nor is it that of a partner (\(Set(partners.map(\.trustDomain)).sorted().joined(separator: ", ")))"
     }
 
-    typealias KnownPartner = (placement: String, partner: Claviger_V1_Partner)
-
     /// Leaves out the placements whose partners the caller cannot list now.
-    func partners(in placements: [String]?) async -> [KnownPartner] {
-        let found = try? await client().use { client -> [KnownPartner] in
+    private func partners(in placements: [String]?) async -> [KnownPartner] {
+        let found = try? await connect().use { client -> [KnownPartner] in
             var names = placements ?? []
             if placements == nil { names = try await client.describeFederation().placements.map(\.name) }
             var known: [KnownPartner] = []
@@ -116,3 +97,5 @@ extension FederationOptions {
         return found ?? []
     }
 }
+
+private typealias KnownPartner = (placement: String, partner: Claviger_V1_Partner)

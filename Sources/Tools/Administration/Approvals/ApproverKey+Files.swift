@@ -1,29 +1,11 @@
 import Files
-import Identity
+package import Identity
 import KeyCrypto
 import KeyFormats
 
-/// Keys, and what other commands have printed, from a file or from standard input.
-extension Input {
-    static func keyFile(_ path: String? = nil) throws -> KeyFile {
-        KeyFile(try read(path, limit: KeyFile.limit, advice: ", so it is not a key"), path: path)
-    }
-
-    /// The public key in a file. `keygen` writes it beside the private key, so an error about a private key names it.
-    static func publicKey(at path: String) throws -> PublicKeyInfo {
-        let bytes = try read(path, limit: KeyFile.limit, advice: ", so it is not a key")
-        do {
-            return try KeyFile(bytes, path: path).publicKey()
-        } catch {
-            let isPrivate = PEMBlock.all(in: bytes).contains { $0.label.hasSuffix(KeyLabel.privateKey.rawValue) }
-            guard isPrivate, TextFile.exists("\(path).pub") else { throw error }
-            throw LocatedError(path, "this is a private key: specify the public key instead, such as \(path).pub")
-        }
-    }
-}
-
 extension ApproverKey {
-    init(path: String) throws {
+    /// Reads a private key, and refuses any that is not on P-256.
+    package init(path: String) throws {
         let read = try Input.keyFile(path).privateKey()
         try Self.check(read.type, path: path)
         guard let material = try? read.type.validated(read.material), let key = ApproverKey(der: material.revealed())
@@ -32,7 +14,7 @@ extension ApproverKey {
     }
 
     /// The uncompressed point of the public key in a file.
-    static func publicKey(path: String) throws -> [UInt8] {
+    package static func publicKey(path: String) throws -> [UInt8] {
         let read = try Input.publicKey(at: path)
         try check(read.type, path: path)
         guard let point = publicKey(point: read.key) else {

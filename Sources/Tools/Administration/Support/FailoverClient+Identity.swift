@@ -1,18 +1,15 @@
-import Addressing
-import Administration
-import ArgumentParser
-import ClientAPI
-import Identity
-import NIOCore
-import Topology
-import TraceContext
-import Transport
+package import ClientAPI
+package import Identity
+package import NIOCore
+package import Topology
+package import TraceContext
+package import Transport
 
 extension FailoverClient {
     /// A client that shows an identity, and accepts nodes of the same trust domain, or those of the file `trust`.
     ///
     /// - Parameter warnsOfUnconfirmed: false for a command that starts nodes, and waits for their first quorum.
-    static func connect(
+    package static func connect(
         to endpoints: [ClientEndpoint], as identity: IdentityDirectory, preferredRegions: [String] = [],
         timeout: TimeAmount = .seconds(10), attemptTimeout: TimeAmount? = nil, asksOthers: Bool = true,
         jurisdictions: [String] = [], trust: String? = nil, traceParent: TraceParent? = nil, balance: Balance = .first,
@@ -49,7 +46,7 @@ extension FailoverClient {
     }
 
     /// Runs the body, and ends the connections whatever comes of it.
-    func use<Result>(_ body: (FailoverClient) async throws -> Result) async throws -> Result {
+    package func use<Result>(_ body: (FailoverClient) async throws -> Result) async throws -> Result {
         do {
             let result = try await body(self)
             await close()
@@ -63,22 +60,7 @@ extension FailoverClient {
 
 extension FederationTopology {
     /// Where the API of each node is.
-    var endpoints: [ClientEndpoint] {
+    package var endpoints: [ClientEndpoint] {
         nodes.map { ClientEndpoint(host: $0.host, port: Int($0.apiPort), region: $0.region, node: $0.name) }
-    }
-}
-
-extension ClientEndpoint {
-    /// `HOST:PORT` as a person types it: an IPv6 address may stand without brackets, and what follows its last colon is
-    /// the port. `source` is the option or variable that a mistake is said of.
-    init(typed text: String, in source: String) throws {
-        var bracketed = text
-        if !text.hasPrefix("["), let colon = text.lastIndex(of: ":"), text[..<colon].contains(":") {
-            bracketed = "[\(text[..<colon])]\(text[colon...])"
-        }
-        let place: HostPort
-        do { place = try HostPort(parsing: bracketed) } catch { throw ValidationError("\(source): \(error)") }
-        guard HostPort.isHost(place.host) else { throw ValidationError("\(source): '\(text)' is not host:port") }
-        self.init(host: place.host, port: place.port)
     }
 }

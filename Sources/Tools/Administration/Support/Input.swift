@@ -1,17 +1,15 @@
-import Administration
-import Files
 import StreamEncryption
 
 /// The whole of a file, or of standard input where no path is given.
-enum Input {
+package enum Input {
     /// The labels of PEM.
-    enum KeyLabel: String {
+    package enum KeyLabel: String {
         case publicKey = "PUBLIC KEY"
         case privateKey = "PRIVATE KEY"
     }
 
     /// At most `limit` bytes; a node takes no more in one call. `advice` ends the refusal of more.
-    static func read(_ path: String? = nil, limit: Int = 1 << 20, advice: String = "") throws -> [UInt8] {
+    package static func read(_ path: String? = nil, limit: Int = 1 << 20, advice: String = "") throws -> [UInt8] {
         let bytes: [UInt8]
         do {
             let file = try path.map { try InputFile(path: $0) } ?? .standard

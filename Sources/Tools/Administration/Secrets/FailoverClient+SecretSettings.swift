@@ -1,10 +1,9 @@
-import Administration
-import ClientAPI
+package import ClientAPI
 import KeyModel
 
 extension FailoverClient {
     /// What the defaults of its mount make of a secret's own settings. Nil if they change nothing.
-    func noteOnSettingsInForce(for secret: Claviger_V1_Secret) async -> String? {
+    package func noteOnSettingsInForce(for secret: Claviger_V1_Secret) async -> String? {
         let own = SecretSettings(secret.settings)
         let inForce: SecretSettings
         do {

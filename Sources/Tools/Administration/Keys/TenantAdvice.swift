@@ -2,18 +2,18 @@ import ClientAPI
 import ProgramSupport
 
 /// Tells somebody who lists `eu/ac` and gets no key that this names one whole tenant.
-struct TenantAdvice {
+package struct TenantAdvice {
     /// As `eu/ac`; nil if the prefix is not a placement and a tenant.
     private let tenant: String?
 
-    init(prefix: String) {
+    package init(prefix: String) {
         let parts = prefix.split(separator: "/")
         let isTenant = parts.count == 2 && !prefix.contains("*") && prefix.hasPrefix(parts.joined(separator: "/"))
         tenant = isTenant ? parts.joined(separator: "/") : nil
     }
 
     /// Runs the listing, which returns the number of keys. A node tells nobody of tenants whose keys they may not list.
-    func accompany(_ list: () async throws -> Int) async throws {
+    package func accompany(_ list: () async throws -> Int) async throws {
         do {
             if try await list() == 0 { advise { "there is no tenant \($0) with keys that you may list" } }
         } catch let error as ClientError {
