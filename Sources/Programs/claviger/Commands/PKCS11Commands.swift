@@ -5,7 +5,6 @@ import Files
 import Glibc
 import KeyModel
 import Logging
-import NIOCore
 import NIOPosix
 import PKCS11Daemon
 import ProgramSupport
@@ -33,7 +32,6 @@ struct PKCS11Command: ParsableCommand {
 
         /// Descriptors for the connections to nodes, and for files.
         private static let reservedDescriptors = 128
-        private static let firstCallTimeout = TimeAmount.seconds(5)
 
         @OptionGroup var federation: FederationOptions
 
@@ -90,7 +88,7 @@ struct PKCS11Command: ParsableCommand {
             warnOfOpenPINFile()
             let place = try UnixSocketOptions(option: socket)
             try await federation.client(preferredRegions: region, jurisdictions: jurisdiction).use { client in
-                try await checkAccess(to: settings.tenant, by: client, logger: logger)
+                try await checkAccess(to: settings, by: client, logger: logger)
                 await client.warnOfUnknownRegions(among: region)
                 let server = TokenServer(
                     settings, pin: pin, socket: place, client: client,
@@ -117,17 +115,12 @@ struct PKCS11Command: ParsableCommand {
             await server.shutdown()
         }
 
-        /// A mistake in the setup ends the daemon. An outage does not, because programs wait for its end themselves.
-        private func checkAccess(to tenant: String, by client: FailoverClient, logger: Logger) async throws {
+        private func checkAccess(to settings: TokenSettings, by client: FailoverClient, logger: Logger) async throws {
             do throws(ClientError) {
-                _ = try await client.listKeyPairs(prefix: tenant + "/", timeout: Self.firstCallTimeout)
+                try await settings.checkAccess(by: client, logger: logger)
             } catch {
-                switch error.code {
-                case .unsupported:
-                    throw CommandFailure("the node runs a release without PKCS #11: upgrade every node first")
-                case .invalidRequest, .keyNotFound, .sovereigntyViolation: throw error
-                default: logger.warning("no keys can be listed now", metadata: [LogKey.errorReason: "\(error)"])
-                }
+                guard error.code == .unsupported else { throw error }
+                throw CommandFailure("the node runs a release without PKCS #11: upgrade every node first")
             }
         }
 
@@ -152,9 +145,7 @@ struct PKCS11Command: ParsableCommand {
             guard parts.count == 2, let placement = try? PlacementName(parts[0]), let name = try? TenantName(parts[1])
             else { throw ValidationError("the argument is a placement and a tenant, such as eu/acme") }
             let label = label ?? "\(placement).\(name)"
-            // The standard fills a label with blanks, so a blank at its end would be lost.
-            let isPlain = label.utf8.allSatisfy { $0 >= 0x20 && $0 != 0x7f } && !label.hasSuffix(" ")
-            guard isPlain, (1...TokenSettings.maximumLabelBytes).contains(label.utf8.count) else {
+            guard TokenSettings.isLabel(label) else {
                 throw ValidationError(
                     "a token's label has 1 to \(TokenSettings.maximumLabelBytes) bytes of text and no blank at its "
                         + "end: choose such a one with --label")

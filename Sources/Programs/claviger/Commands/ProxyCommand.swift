@@ -5,8 +5,6 @@ import FailoverProxy
 import Glibc
 import HTTPServer
 import Logging
-import NIOCore
-import NIOPosix
 import ProgramSupport
 import Sovereignty
 import Telemetry
@@ -28,7 +26,6 @@ struct ProxyCommand: AsyncParsableCommand {
             """)
 
     private static let maximumNodes = 32
-    private static let reloadInterval = Duration.seconds(30)
 
     @Argument(
         help: ArgumentHelp(
@@ -87,7 +84,7 @@ struct ProxyCommand: AsyncParsableCommand {
             logger: logger)
         let serving = await service.checkNodes()
         if let objection = service.objection { throw CommandFailure(objection) }
-        let server = try makeServer(service, showing: shown)
+        let server = try service.makeServer(showing: shown, nodeCount: node.count)
         // The checks go on while the last requests finish.
         let watch = Task { await service.watchNodes() }
         defer { watch.cancel() }
@@ -98,39 +95,12 @@ struct ProxyCommand: AsyncParsableCommand {
                 ServerOutput.announce(
                     "proxy of \(placement) listens on \(url); nodes that serve: \(serving) of \(node.count)")
                 ServiceManager.notify(.ready)
-                await keepCurrent(shown, of: server, logger: logger)
+                await server.keepCurrent(shown, from: certificate, logger: logger)
             }
         } catch is CommandFailure {
             ServiceManager.notify(.stopping)
         }
         await server.shutdown()
-    }
-
-    private func makeServer(_ service: ProxyService, showing shown: ServerCertificate?) throws -> HTTP1Server {
-        var limits = HTTPServerConfiguration()
-        // Each caller's connection can have one to a node, and failover leaves idle ones behind.
-        limits.fit(sockets: DescriptorLimit.raise() / (node.count + 2))
-        let group = MultiThreadedEventLoopGroup.singleton
-        guard let shown else { return HTTP1Server(service: service, configuration: limits, group: group) }
-        return try HTTP1Server(service: service, configuration: limits, group: group, credentials: shown.credentials)
-    }
-
-    /// Takes a renewed certificate into use, until cancelled.
-    private func keepCurrent(_ first: ServerCertificate?, of server: HTTP1Server, logger: Logger) async {
-        var shown = first
-        while (try? await Task.sleep(for: Self.reloadInterval)) != nil {
-            do {
-                guard let next = try certificate.map(ServerCertificate.init(directory:)), next != shown else {
-                    continue
-                }
-                try server.replaceCredentials(next.credentials)
-                shown = next
-                logger.notice("new certificate in force")
-            } catch {
-                logger.error(
-                    "certificate refused; the former one stays in force", metadata: [LogKey.errorReason: "\(error)"])
-            }
-        }
     }
 }
 
