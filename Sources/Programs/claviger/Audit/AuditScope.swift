@@ -23,7 +23,7 @@ struct AuditScope: ParsableArguments {
     }
 
     /// The logs to ask.
-    func sources(notingGaps: Bool = false, by client: FailoverClient) async throws -> [AuditSource] {
-        try await AuditSource.all(of: placement, at: nodes, notingGaps: notingGaps, by: client)
+    func sources(by client: FailoverClient) async throws -> [AuditSource] {
+        try await AuditSource.all(of: placement, at: nodes, by: client)
     }
 }

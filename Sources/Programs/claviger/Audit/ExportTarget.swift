@@ -55,12 +55,6 @@ struct ExportTarget: ParsableArguments {
         transform: DurationParser.fractionalSeconds)
     var syslogHold: Double?
 
-    /// What an exit code of 0 does not prove with syslog.
-    static let syslogCaveat =
-        "syslog has no acknowledgements: records count as delivered when the collector keeps the connection open and "
-        + "then closes it cleanly. The exporter cannot tell whether the collector stored them; use --https to get "
-        + "acknowledgements"
-
     func validate() throws {
         let isOneTarget = [file, syslog, https].count { $0 != nil } <= 1
         try Self.require(isOneTarget, "--file, --syslog and --https cannot be combined")

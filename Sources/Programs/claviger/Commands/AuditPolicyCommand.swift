@@ -3,7 +3,6 @@ import ArgumentParser
 import AuditFormats
 import Bytes
 import ClientAPI
-import KeyCrypto
 import ProgramSupport
 
 /// `claviger audit policy`.
@@ -38,7 +37,7 @@ struct AuditPolicyCommand: AsyncParsableCommand {
         if let file {
             try ExportFile.read(file) { search.add($0) }
         } else {
-            search = try await scope.federation.use { [search] in try await read(into: search, by: $0) }
+            try await scope.federation.use { try await search.read(try await sources(by: $0), by: $0) }
         }
         guard let text = search.text else {
             throw CommandFailure(
@@ -49,44 +48,9 @@ struct AuditPolicyCommand: AsyncParsableCommand {
         try Console.emit(text)
     }
 
-    private func read(into search: PolicyTextSearch, by client: FailoverClient) async throws -> PolicyTextSearch {
-        var search = search
-        var request = AuditSource.Request()
-        request.conditions.action = AuditDetail.action
-        var failures = SourceFailures()
-        for source in try await sources(by: client) where search.text == nil {
-            try await failures.attempt(source) {
-                try await source.read(request, by: client) { records in
-                    for record in records { search.add(record) }
-                    return search.text == nil
-                }
-            }
-        }
-        if search.text == nil { try failures.finish() }
-        return search
-    }
-
     private func sources(by client: FailoverClient) async throws -> [AuditSource] {
         let isOfWholeFederation = scope.placement == nil && scope.nodes.isEmpty && !scope.federation.only
         guard isOfWholeFederation else { return try await scope.sources(by: client) }
         return try await client.describeFederation().nodes.map { AuditSource(node: $0.name, placement: "") }
-    }
-}
-
-/// Finds the text that has a digest. A label alone is not believed.
-private struct PolicyTextSearch: Sendable {
-    private let digest: String
-    private var assemblers: [String: AuditDetailAssembler] = [:]
-    private(set) var text: [UInt8]?
-
-    init(digest: String) { self.digest = digest }
-
-    mutating func add(_ entry: ExportedRecord) {
-        guard text == nil, entry.record.action == AuditDetail.action else { return }
-        let empty = AuditDetailAssembler(label: AuditDetail.labelOfPolicyText(digest: digest))
-        guard let found = assemblers[entry.log, default: empty].add(entry.record),
-            let hash = try? SHA256Digest.hash(found), Hexadecimal.encode(hash) == digest
-        else { return }
-        text = found
     }
 }

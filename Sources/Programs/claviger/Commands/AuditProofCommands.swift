@@ -1,19 +1,7 @@
 import Administration
 import ArgumentParser
 import AuditFormats
-import ClientAPI
-import FoundationEssentials
 import ProgramSupport
-
-/// What `audit keys` prints.
-private struct SavedKeys: Codable {
-    var keys: [HeadKey] = []
-}
-
-/// What `audit heads` prints.
-private struct SavedHeads: Codable {
-    var heads: [SignedHead] = []
-}
 
 extension AuditCommand {
     struct Keys: AsyncParsableCommand {
@@ -79,28 +67,15 @@ extension AuditCommand {
         }
 
         func run() async throws {
-            let keys = try keys.flatMap {
-                (try EvidenceFile.read($0, as: "the output of `audit keys`") as SavedKeys).keys
-            }
-            let heads = try heads.flatMap {
-                (try EvidenceFile.read($0, as: "the output of `audit heads`") as SavedHeads).heads
-            }
+            let keys = try keys.flatMap(SavedKeys.read)
+            let heads = try heads.flatMap(SavedHeads.read)
             var verdicts: [HeadVerdict]
             if let file {
-                var verifier = try HeadVerifier(heads: heads, keys: keys, node: scope.node, placement: scope.placement)
-                try verifier.read(export: file)
-                if verifier.leftOut > 0 {
-                    Console.complain("claviger: lines of other nodes or placements, not examined: \(verifier.leftOut)")
-                }
-                verdicts = verifier.verdicts()
+                verdicts = try AuditVerification.verdicts(
+                    onExport: file, node: scope.node, placement: scope.placement, heads: heads, keys: keys)
             } else if let files {
-                let directory = try LogDirectory(files)
-                guard scope.node ?? directory.node == directory.node else {
-                    throw CommandFailure("\(files) contains the log of node \(PrintableText.escaped(directory.node))")
-                }
-                var verifier = try HeadVerifier(heads: heads, keys: keys, node: directory.node, isWholeLog: true)
-                try verifier.read(directory)
-                verdicts = verifier.verdicts()
+                verdicts = try AuditVerification.verdicts(
+                    onDirectory: files, node: scope.node, heads: heads, keys: keys)
             } else {
                 verdicts = try await scope.federation.use {
                     try await AuditVerification.verdicts(

@@ -1,8 +1,6 @@
 import Administration
 import ArgumentParser
 import AuditExport
-import AuditFormats
-import ClientAPI
 
 /// `claviger audit tail` and `claviger audit search`
 extension AuditCommand {
@@ -30,9 +28,9 @@ extension AuditCommand {
             }
         }
 
-        func makeEventView() -> EventView? { events ? EventView(format: format, conditions: conditions) : nil }
-
-        func explainEmptyResult() throws { try conditions.explainEmptyResult(in: scope.placement) }
+        var query: RecordQuery {
+            RecordQuery(conditions, in: scope.placement, at: scope.nodes, format: format, showsEvents: events)
+        }
     }
 
     struct Tail: AsyncParsableCommand {
@@ -48,48 +46,7 @@ extension AuditCommand {
         }
 
         func run() async throws {
-            try await selection.scope.federation.use { client in
-                let sources = try await selection.scope.sources(notingGaps: true, by: client)
-                let console = ConsoleDestination(format: selection.format)
-                let view = selection.makeEventView()
-                let destination: any AuditDestination = if let view { view } else { console }
-                var follower = AuditFollower(
-                    logs: client, request: selection.conditions.request, destination: destination)
-                var latest: [ExportedRecord] = []
-                var isEmpty = true
-                var failures = SourceFailures()
-                for source in sources {
-                    var found: [ExportedRecord] = []
-                    try await failures.attempt(source) {
-                        follower.cursor[source] = try await source.read(backwards, notingGaps: true, by: client) {
-                            found += selection.events ? $0.filter(selection.conditions.isEvent) : $0
-                            return found.count < recordsPerLog
-                        }
-                    }
-                    isEmpty = isEmpty && found.isEmpty
-                    if let view { try view.collect(found) } else { latest += found.prefix(lines).reversed() }
-                }
-                try view?.printLatest(lines)
-                try console.deliver(latest.sorted { $0.record.time < $1.record.time }.suffix(lines))
-                if !follow { try failures.finish() }
-                if isEmpty { try selection.explainEmptyResult() }
-                guard follow else { return }
-                follower.beginsAtEnd = true
-                defer { try? view?.printRest() }
-                try await follower.follow(sources, of: selection.scope.placement, at: selection.scope.nodes)
-            }
-        }
-
-        /// A log has up to two records of one event.
-        private var recordsPerLog: Int { selection.events ? 2 * lines : lines }
-
-        private var backwards: AuditSource.Request {
-            var request = selection.conditions.request
-            request.newestFirst = true
-            // Whole pages have the records that a log holds out of order, and those that are filtered here.
-            let wantsWholePages = selection.events || selection.conditions.hasAlternatives
-            request.limit = wantsWholePages ? 0 : UInt32(lines)
-            return request
+            try await selection.scope.federation.use { try await selection.query.tail(lines, follows: follow, by: $0) }
         }
     }
 
@@ -101,34 +58,7 @@ extension AuditCommand {
         @OptionGroup var selection: Selection
 
         func run() async throws {
-            try await selection.scope.federation.use { client in
-                let console = ConsoleDestination(format: selection.format)
-                let view = selection.makeEventView()
-                let destination = Observer { records in
-                    if let view { try view.collect(records) } else { try console.deliver(records) }
-                }
-                var follower = AuditFollower(
-                    logs: client, request: selection.conditions.request, destination: destination)
-                follower.notesGaps = true
-                let sources = try await selection.scope.sources(notingGaps: true, by: client)
-                let failures = try await follower.catchUp(with: sources)
-                try view?.printAll()
-                try failures.finish()
-                if destination.isEmpty { try selection.explainEmptyResult() }
-            }
-        }
-    }
-
-    /// Hands records on, and notes whether there were any.
-    private final class Observer: AuditDestination {
-        private(set) var isEmpty = true
-        private let receive: ([ExportedRecord]) throws -> Void
-
-        init(_ receive: @escaping ([ExportedRecord]) throws -> Void) { self.receive = receive }
-
-        func deliver(_ records: [ExportedRecord]) throws {
-            isEmpty = isEmpty && records.isEmpty
-            try receive(records)
+            try await selection.scope.federation.use { try await selection.query.search(by: $0) }
         }
     }
 }
