@@ -1,10 +1,6 @@
 import Administration
 import ArgumentParser
-import Backup
 import BackupJobs
-import ClientAPI
-import HistoryMessages
-import KeyModel
 import NIOCore
 import ObjectStorage
 import Sovereignty
@@ -28,14 +24,7 @@ struct BackupChoice: ParsableArguments {
         guard backup == nil || at == nil else { throw ValidationError("specify at most one of --backup and --at") }
     }
 
-    /// Returns the backup that the options select, and the backups that are later or may be.
-    func choose(
-        in archive: BackupArchive, for reader: BackupOwner? = nil
-    ) async throws -> (manifest: BackupManifest, file: [UInt8], later: [String]) {
-        try await archive.choose(selection, for: reader)
-    }
-
-    private var selection: BackupSelection {
+    var selection: BackupSelection {
         if let backup { return .named(backup) }
         return at.map { .newestUpTo($0.end) } ?? .newest
     }
@@ -88,26 +77,11 @@ struct ShareCheckOptions: ParsableArguments {
 struct AuditFiles: ParsableArguments {
     @Option(help: ArgumentHelp("A file of JSON lines from `audit export`. Can be repeated.", valueName: "file"))
     var audit: [String] = []
-
-    func read(placement: String, for federation: FederationOptions) async throws -> AuditEvidence {
-        let evidence = try AuditEvidence.read(audit, placement: placement)
-        guard evidence.hasRecordsOfCopies else { return evidence }
-        // A redo would refuse them too, but only after the placement was closed.
-        let own = try await federation.use { Trail(try await $0.describeFederation().directoryTrail).root }
-        try evidence.filesOfStrangers(to: Ancestry(own: own))
-        return evidence
-    }
 }
 
 extension FederationOptions {
     /// How long one call of a backup or a restore may take.
     var transferTimeout: TimeAmount { .seconds(Int64(seconds ?? 120)) }
-
-    /// Whose backups count. Nil if no node tells it; the command's own calls then say why.
-    func backupOwner() async -> BackupOwner? {
-        let described = try? await use { try await $0.describeFederation() }
-        return described.flatMap { $0.clusterID.isEmpty ? nil : BackupOwner($0) }
-    }
 }
 
 extension Schedule {

@@ -2,7 +2,6 @@ import Administration
 import ArgumentParser
 import Backup
 import BackupJobs
-import ObjectStorage
 import ProgramSupport
 
 /// The commands of `claviger backup` that read a location and ask no node.
@@ -27,7 +26,8 @@ extension BackupCommand {
             @Nullable var branch: String?
 
             init(_ summary: BackupSummary, isOfOtherBranch: Bool) {
-                branch = summary.owner.copy != nil ? "copy" : isOfOtherBranch ? "other" : nil
+                let ownBranch: String? = isOfOtherBranch ? "other" : nil
+                branch = summary.owner.copy == nil ? ownBranch : "copy"
                 backup = summary.id
                 time = Timestamp.text(summary.time)
                 keys = summary.keys
@@ -65,8 +65,7 @@ extension BackupCommand {
             if catalog.clusters.count > 1 { columns.append(Column("cluster") { $0.cluster ?? "-" }) }
             columns.append(Column("problem") { $0.problem ?? "" })
             columns.append(Column("branch") { $0.branch ?? "" })
-            let newest = catalog.clusters.compactMap { catalog.of(cluster: $0).backups.last }
-            let others = Set(newest.flatMap { catalog.branches(beside: $0).backups }.map(\.id))
+            let others = catalog.idsOfOtherBranches
             let rows = catalog.backups.map { Row($0, isOfOtherBranch: others.contains($0.id)) }
             try federation.output.list(catalog.damaged.map { Row($0) } + rows, columns)
             do throws(BackupError) {
@@ -94,8 +93,8 @@ extension BackupCommand {
 
         func run() async throws {
             let manifest = try await choice.source.use { archive in
-                let manifest = try await choice.choose(in: archive).manifest
-                try await Self.checkChunks(of: manifest, in: archive)
+                let manifest = try await archive.choose(choice.selection).manifest
+                try await archive.checkChunks(of: manifest)
                 return manifest
             }
             let shares = try await shareOptions.check.run(for: manifest)
@@ -103,20 +102,5 @@ extension BackupCommand {
                 Result(backup: manifest.id, sharesChecked: shares.found != nil, shares: shares.found),
                 text: "backup \(manifest.id): \(manifest.intactChunks); \(shares.text)")
         }
-
-        static func checkChunks(of manifest: BackupManifest, in archive: BackupArchive) async throws {
-            let bad = try await archive.lacking(manifest.chunks)
-            guard let first = manifest.chunks.first(where: Set(bad).contains) else { return }
-            throw CommandFailure(
-                "backup \(manifest.id): \(bad.count) of \(manifest.chunks.count) chunks are missing or damaged, the "
-                    + "first is \(first)")
-        }
-    }
-}
-
-extension BackupManifest {
-    /// What a command says after it has checked every chunk.
-    var intactChunks: String {
-        chunks.count == 1 ? "the only chunk is intact" : "all \(chunks.count) chunks are intact"
     }
 }

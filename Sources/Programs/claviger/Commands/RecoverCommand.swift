@@ -85,7 +85,7 @@ struct RecoverCommand: AsyncParsableCommand {
         inputs.orders = try orders()
         inputs.locations = backups
         inputs.exports = evidence.audit
-        inputs.shares = try share.map { ReleasedFile(path: $0, shares: try ReleasedShares.read([$0])) }
+        inputs.shares = try share.map(ReleasedFile.init(reading:))
         inputs.approvals = try approval.map(SignedApproval.read)
         inputs.requestPath = request
         inputs.takenSecrets = takeSecret

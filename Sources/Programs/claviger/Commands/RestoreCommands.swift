@@ -1,14 +1,6 @@
 import Administration
 import ArgumentParser
-import Backup
 import BackupJobs
-import ClientAPI
-import Files
-import FoundationEssentials
-import KeyModel
-import NIOCore
-import ProgramSupport
-import SwiftProtobuf
 
 /// `claviger restore`
 struct RestoreCommand: AsyncParsableCommand {
@@ -19,27 +11,6 @@ struct RestoreCommand: AsyncParsableCommand {
             The command first tests the backup, and changes nothing unless every version can be decrypted. To resume \
             an interrupted restore, run the command again.
             """)
-
-    private struct Result: Encodable {
-        let backup: String
-        @Nullable var time: String?
-        let keys: Int
-        let laterBackups: [String]
-        var resourceCounts = ResourceTally()
-        var later: [LostChange] = []
-        var auditReach: [String] = []
-        @Nullable var missingApprovals: UInt32? = nil
-        @Nullable var federation: FederationPart? = nil
-        @Nullable var protections: BackupProtections? = nil
-        var restored = false
-        @Nullable var stage: RestoreStage? = nil
-        @Nullable var redo: PlacementOpening.Outcome? = nil
-        var seconds = 0.0
-        /// The last backup of each branch that the restored one does not contain.
-        var otherBranches: [String] = []
-        /// Whether the federation is a copy.
-        var copy = false
-    }
 
     @OptionGroup var federation: FederationOptions
     @OptionGroup var placement: BackupPlacement
@@ -147,134 +118,32 @@ struct RestoreCommand: AsyncParsableCommand {
         }
     }
 
+    /// What whole and partial restores take alike.
+    func inputs() throws -> RestoreInputs {
+        var inputs = released.inputs(for: try choice(), in: federation)
+        inputs.exports = evidence.audit
+        inputs.redo = redo
+        return inputs
+    }
+
     private func restoreWhole() async throws {
-        let began = ContinuousClock.now
-        let shares = try released.read()
-        let records = try await evidence.read(placement: placement.name, for: federation)
-        if redo { try PlacementOpening.check(records) }
-        let choice = try choice()
-        var result = try await choice.source.use { archive in
-            let owner = await federation.backupOwner()
-            let (manifest, file, later) = try await choice.choose(in: archive, for: owner)
-            let catalog = try await archive.catalog(latest: BackupArchive.maximumManifests)
-            var result = Result(
-                backup: manifest.id, time: Timestamp.text(manifest.time), keys: manifest.keys, laterBackups: later)
-            result.otherBranches = catalog.branches(beside: BackupSummary(manifest)).heads
-            result.copy = asCopy || owner?.copy != nil
-            for id in result.otherBranches {
-                Console.complain(
-                    "warning: backup \(id) is of another branch, and may have keys that \(manifest.id) lacks: after "
-                        + "the restore, \(archive.adviceForSources)")
-            }
-            try await federation.use { client in
-                let transfer = RestoreTransfer(client, archive, timeout: federation.transferTimeout)
-                var options = Claviger_V1_StartRestoreRequest()
-                options.redo = redo
-                options.hold = hold
-                options.replace = replace
-                options.generation = catalog.nextGeneration(after: manifest)
-                options.asCopy = asCopy
-                options.rehearsal = true
-                options.skipRevocations = skipRevocation
-                let rehearsed = try await transfer.restore(file, shares: shares, node: released.node, as: options)
-                result.missingApprovals = rehearsed.missingApprovals
-                result.federation = rehearsed.federation
-                result.protections = rehearsed.protections
-                result.resourceCounts = rehearsed.resourceCounts
-                if topologyOut != nil { try result.federation?.writeTopology(to: topologyOut, ofBackup: manifest.id) }
-                let loss = try await LossReport(
-                    records, after: manifest.origin, beside: manifest.history,
-                    restoring: rehearsed.federation?.trail ?? Trail(), redoes: redo, client)
-                result.later = loss.changes
-                result.auditReach = loss.reach
-                guard try consent.isGiven(to: "Restore", after: consequences(manifest, result, loss)) else { return }
-                options.rehearsal = false
-                try await transfer.restore(file, shares: shares, node: released.node, as: options)
-                result.restored = true
-                if topologyOut == nil { try result.federation?.writeTopology(to: nil, ofBackup: manifest.id) }
-                result.missingApprovals = 0
-                if let owner, !asCopy { await archive.tryToCompare(catalog.made(by: owner), with: client) }
-                if redo {
-                    result.redo = try await PlacementOpening(client, placement.name, records, trustsStrangers: true)
-                        .run()
-                }
-                result.stage = result.redo?.stage ?? (hold ? .held : .open)
-            }
-            return result
-        }
-        result.seconds = ((ContinuousClock.now - began) / .milliseconds(1)).rounded() / 1000
-        try show(result)
-    }
-
-    private func show(_ result: Result) throws {
-        let others: String? = result.resourceCounts.text.map { "also restored \($0)" }
-        let lines: [String?] = [
-            "restored \(result.keys.counted("key")) in \(result.seconds) s; make a backup, and "
-                + "remove the released shares",
-            others,
-            result.federation?.topologyFile.map { "the backup's topology was written to \($0), and was not applied" },
-            result.redo?.text, result.stage == .open ? nil : result.stage?.text(of: placement.name),
-        ]
-        try federation.output.item(
-            result, text: result.restored ? lines.compactMap(\.self).joined(separator: "\n") : "nothing was changed")
-    }
-
-    private func consequences(_ manifest: BackupManifest, _ result: Result, _ loss: LossReport) -> String {
-        let unchecked =
-            "the node runs an older release, which has not checked your permission, the holders or the approvers"
-        let others: String? = result.resourceCounts.text.map { "it also has \($0)" }
-        let lines: [String?] = [
-            "backup \(manifest.id) opens: \(manifest.keys.counted("key")) of placement \(manifest.placement)",
-            others,
-            result.missingApprovals.map(Self.text(ofMissingApprovals:)) ?? unchecked,
-            replace ? "the data of an unopened restore or recovery is removed from the placement first" : nil,
-            replace ? "so are secrets that the backup may have deleted: 'claviger doctor' then names a remnant" : nil,
-            "\(result.laterBackups.count.counted("later backup is", "later backups are")) skipped",
-            "writes after \(result.time ?? "-") (entry \(manifest.index)) are lost, \(effectOfLoss)",
-            result.protections?.text, result.federation?.text ?? FederationPart.absence, loss.text,
-            result.copy ? FederationPart.effectOfCopy : nil,
-        ]
-        return lines.compactMap(\.self).joined(separator: "\n")
-    }
-
-    private var effectOfLoss: String {
-        redo
-            ? "but --redo repeats the disables, revocations and destructions in the audit files; only those that it "
-                + "does not repeat are undone"
-            : "so anything that they disabled, revoked or destroyed is usable again"
-    }
-
-    static func text(ofMissingApprovals count: UInt32) -> String? {
-        count == 0
-            ? nil
-            : "the restore requires \(count.counted("more approval")): running it "
-                + "opens the approval request and names it"
+        var restore = PlacementRestore(try inputs(), in: federation)
+        restore.hold = hold
+        restore.replace = replace
+        restore.asCopy = asCopy
+        restore.topologyOut = topologyOut
+        restore.skippedRevocations = skipRevocation
+        let outcome = try await restore.run { try consent.isGiven(to: "Restore", after: $0) }
+        try federation.output.item(outcome, text: outcome.text(of: placement.name))
     }
 
     private func giveUp() async throws {
-        struct Result: Encodable {
-            let backup: String
-            let keys: UInt64
-            let resourceCounts: ResourceTally
-            var abandoned = false
-        }
         let name = placement.name
+        let timeout = federation.transferTimeout
         let result = try await federation.use { client in
-            let state = try await client.restoreState(of: name)
-            guard state.knownStage != .open else {
-                throw CommandFailure("placement \(name) is open, so there is no restore to abandon")
+            try await AbandonedRestore.abandon(of: name, by: client, timeout: timeout) {
+                try consent.isGiven(to: "Abandon", after: $0)
             }
-            guard state.abandonRefusal.isEmpty else { throw CommandFailure(state.abandonRefusal) }
-            var result = Result(backup: state.backup, keys: state.keys, resourceCounts: ResourceTally(state.resources))
-            let others: String = result.resourceCounts.text.map { "\nthat also removes \($0)" } ?? ""
-            let loss =
-                "\(state.keys.counted("key")) and all policies of placement \(name) are removed; "
-                + "its backups stay"
-            guard try consent.isGiven(to: "Abandon", after: loss + others) else { return result }
-            _ = try await client.restoreState(
-                of: name, .abandonRestore, attempt: state.attempt, timeout: .seconds(Int64(federation.seconds ?? 120)))
-            result.abandoned = true
-            return result
         }
         try federation.output.item(
             result, text: result.abandoned ? "abandoned; placement \(name) is empty" : "nothing was changed")
@@ -295,16 +164,13 @@ struct ReleasedShares: ParsableArguments {
         guard share.isEmpty || node != nil else { throw ValidationError("--share requires --node") }
     }
 
-    func read() throws -> [EpochShare] { try Self.read(share) }
-
-    static func read(_ paths: [String]) throws -> [EpochShare] {
-        try paths.flatMap { path in
-            let lines = try TextFile.read(path, limit: 16 << 20, droppingMark: true).split(whereSeparator: \.isNewline)
-                .filter { !$0.allSatisfy(\.isWhitespace) }
-            guard !lines.isEmpty, let shares = try? lines.map({ try EpochShare(file: Array($0.utf8)) }) else {
-                throw CommandFailure("\(path) was not written by `claviger custodian release`")
-            }
-            return shares
-        }
+    /// A restore of the chosen backup with these shares.
+    func inputs(for choice: BackupChoice, in federation: FederationOptions) -> RestoreInputs {
+        var inputs = RestoreInputs(
+            placement: choice.source.placement.name, location: choice.source.from, selection: choice.selection,
+            timeout: federation.transferTimeout)
+        inputs.sharePaths = share
+        inputs.node = node
+        return inputs
     }
 }

@@ -1,11 +1,6 @@
 import Administration
 import ArgumentParser
-import Backup
 import BackupJobs
-import ClientAPI
-import Files
-import FoundationEssentials
-import ProgramSupport
 import Verification
 
 /// `claviger drill restore`
@@ -40,48 +35,10 @@ struct RestoreDrill: AsyncParsableCommand {
     }
 
     private func once() async throws {
-        let started = Date().timeIntervalSince1970
-        let result: (outcome: RestoreOutcome, shares: String)
-        do {
-            result = try await federation.use { client in
-                try await choice.source.use { try await rehearse(from: $0, by: client, started: started) }
-            }
-        } catch {
-            // The drill's own error matters more than a file that cannot be written.
-            try? export(nil, started: started)
-            throw error
-        }
-        try export(result.outcome, started: started)
+        let drill = RestoreRehearsal(
+            released.inputs(for: choice, in: federation), shares: shareOptions.check,
+            areSharesLocated: shareOptions.shares != nil, metricsPath: metrics)
+        let result = try await drill.run(in: federation)
         try federation.output.item(result.outcome, text: "\(result.outcome.text); \(result.shares)")
-    }
-
-    /// Also returns what is known of the custodians' shares, in words.
-    private func rehearse(
-        from archive: BackupArchive, by client: FailoverClient, started: Double
-    ) async throws -> (outcome: RestoreOutcome, shares: String) {
-        let began = ContinuousClock.now
-        let owner = BackupOwner(try await client.describeFederation())
-        let (manifest, file, _) = try await choice.choose(in: archive, for: owner)
-        let versions = try await RestoreTransfer(client, archive, timeout: federation.transferTimeout)
-            .restore(file, shares: released.read(), node: released.node, isRehearsal: true)
-        let seconds = ((ContinuousClock.now - began) / .milliseconds(1)).rounded() / 1000
-        if manifest.time > BackupArchive.now + BackupCatalog.clockTolerance {
-            Console.complain("warning: backup \(manifest.id) is dated in the future, so its age (RPO) is not known")
-        }
-        await archive.tryToCompare(try await archive.latestCatalog().made(by: owner), with: client)
-        let areSharesTried = !released.share.isEmpty
-        let counted =
-            areSharesTried && shareOptions.shares == nil ? nil : try await shareOptions.check.run(for: manifest)
-        let outcome = RestoreOutcome(
-            backup: manifest.id, keys: manifest.keys, versions: versions, recoverySeconds: seconds,
-            dataLossSeconds: max(0, (started * 1000).rounded() - Double(manifest.time)) / 1000,
-            sharesChecked: areSharesTried || counted?.found != nil)
-        return (outcome, counted?.text ?? "the released shares open the backup")
-    }
-
-    private func export(_ outcome: RestoreOutcome?, started: Double) throws {
-        guard let metrics else { return }
-        let text = DrillMetrics.text(restoreOf: choice.source.placement.name, started: started, outcome)
-        try PrivateFile.write(text, to: metrics, mode: 0o644, replacing: true)
     }
 }

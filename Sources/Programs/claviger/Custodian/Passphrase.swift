@@ -1,12 +1,10 @@
 import Administration
-import Files
+import BackupJobs
 import Glibc
 import KeyCrypto
 
-/// Reads the passphrase of a custodian's key from a file or from the terminal.
-enum Passphrase {
-    private static let sizeLimit = 1024
-
+/// Asks the terminal for a passphrase that no file gives.
+extension Passphrase {
     /// The passphrase that a key has.
     static func existing(for key: String, file: String?) throws -> SharedSecret {
         if let file { return try read(file, of: "--passphrase-file") }
@@ -25,12 +23,6 @@ enum Passphrase {
         return first
     }
 
-    private static func read(_ path: String, of option: String) throws -> SharedSecret {
-        try SecretFileOption.require(path, of: option)
-        var bytes = Array(try TextFile.read(path, limit: 4 * sizeLimit, droppingMark: true).utf8)
-        return try secret(wiping: &bytes, source: path)
-    }
-
     private static func ask(_ prompt: String, otherwise need: String, option: String) throws -> SharedSecret {
         // Without a terminal getpass would read standard input.
         let terminal = open("/dev/tty", O_RDWR | O_CLOEXEC)
@@ -44,15 +36,16 @@ enum Passphrase {
         memset(line, 0, count)
         return try secret(wiping: &bytes, source: "the terminal")
     }
+}
 
-    /// Blanks and line ends at the end do not count, so that a saved passphrase equals a typed one.
-    private static func secret(wiping bytes: inout [UInt8], source: String) throws -> SharedSecret {
-        defer { bytes.wipe() }
-        while let last = bytes.last, " \t\r\n".utf8.contains(last) { bytes.removeLast() }
-        guard !bytes.isEmpty else { throw CommandFailure("\(source): the passphrase is empty") }
-        guard bytes.count <= sizeLimit, bytes.allSatisfy({ $0 >= 0x20 || $0 == 0x09 }) else {
-            throw CommandFailure("\(source): a passphrase must be one line of text, of at most \(sizeLimit) bytes")
-        }
-        return try SharedSecret(copying: bytes)
+extension CustodianKey {
+    /// Reads a public or a private key.
+    init(path: String, passphraseFile: String?) throws {
+        try self.init(path: path) { try Passphrase.existing(for: path, file: passphraseFile) }
+    }
+
+    /// Reads a private key, and refuses a public one.
+    static func privateKey(path: String, passphraseFile: String?) throws -> (key: CustodianKey, secret: SharedSecret) {
+        try privateKey(path: path) { try Passphrase.existing(for: path, file: passphraseFile) }
     }
 }

@@ -1,7 +1,6 @@
 import Administration
 import Backup
-import BackupJobs
-import KeyCrypto
+package import KeyCrypto
 import KeyFormats
 import SwiftASN1
 
@@ -9,15 +8,14 @@ import SwiftASN1
 extension CustodianKey {
     private static let type = KeyType.postQuantum(.xWing)
 
-    /// Reads a public or a private key. The terminal is asked for a passphrase that no file gives.
-    init(path: String, passphraseFile: String?) throws {
+    /// Reads a public or a private key. `passphrase` is called only for a key that has one.
+    package init(path: String, passphrase: () throws -> SharedSecret) throws {
         var der = try Self.der(at: path)
         defer { der.wipe() }
         if (try? KeyType.publicKey(parsing: der, as: Self.type)) != nil {
             self.init(publicKey: der.suffix(NodeKeys.publicKeySize), secret: nil)
         } else if EncryptedKeyFile.isOne(der) {
-            let passphrase = try Passphrase.existing(for: path, file: passphraseFile)
-            let secret = EncryptedKeyFile.decrypt(der, passphrase: passphrase)
+            let secret = EncryptedKeyFile.decrypt(der, passphrase: try passphrase())
             guard let half = secret.flatMap(Self.publicHalf) else {
                 throw CommandFailure(
                     "\(path): the passphrase is wrong, or the file is damaged or not a custodian's key")
@@ -31,15 +29,18 @@ extension CustodianKey {
     }
 
     /// Reads a private key, and refuses a public one.
-    static func privateKey(path: String, passphraseFile: String?) throws -> (key: CustodianKey, secret: SharedSecret) {
-        let key = try CustodianKey(path: path, passphraseFile: passphraseFile)
+    package static func privateKey(path: String, passphrase: () throws -> SharedSecret) throws -> (
+        key: CustodianKey, secret: SharedSecret
+    ) {
+        let key = try CustodianKey(path: path, passphrase: passphrase)
         guard let secret = key.secret else {
             throw CommandFailure("\(path) is a public key, but this command requires the private key")
         }
         return (key, secret)
     }
 
-    static func publicKey(path: String) throws -> [UInt8] {
+    /// Reads a public key, and refuses a private one.
+    package static func publicKey(path: String) throws -> [UInt8] {
         let encoded = try Input.publicKey(at: path).der
         guard (try? KeyType.publicKey(parsing: encoded, as: type)) != nil else { throw unfit(path) }
         return encoded.suffix(NodeKeys.publicKeySize)
