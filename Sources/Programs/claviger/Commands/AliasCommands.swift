@@ -2,10 +2,7 @@ import Administration
 import ArgumentParser
 import Bytes
 import ClientAPI
-import Compliance
-import FoundationEssentials
-import NIOCore
-import ProgramSupport
+import KeyJobs
 
 /// `claviger alias`
 struct AliasCommand: ParsableCommand {
@@ -66,45 +63,7 @@ struct AliasCommand: ParsableCommand {
                 text += ", and no longer to \(answer.earlierKey)"
             }
             try federation.output.item(row, text: text)
-            if let name = row.earlierKey { await Self.warnOfRemainders(under: name, by: client) }
-            guard let target = await client.keyIfVisible(after.key) else { return }
-            var earlier: Claviger_V1_Key?
-            if let name = row.earlierKey { earlier = await client.keyIfVisible(name) }
-            for warning in Self.warnings(about: target, after: earlier) { Console.complain("warning: \(warning)") }
-        }
-
-        /// The earlier key stays in use, so only those count who may still take the alias for it.
-        private static func warnOfRemainders(under name: String, by client: FailoverClient) async {
-            let remainders = await client.remainders(after: .caching, of: name)
-            remainders.filter {
-                $0.kind != Remainder.Kind.caches.rawValue && $0.kind != Remainder.Kind.partner.rawValue
-            }.warn()
-            guard let date = remainders.first(where: { $0.kind == Remainder.Kind.caches.rawValue })?.until else {
-                return
-            }
-            Console.complain("warning: through the alias, callers' caches may seal under \(name) until \(date)")
-        }
-
-        private static func warnings(about key: Claviger_V1_Key, after earlier: Claviger_V1_Key?) -> [String] {
-            var warnings: [String] = []
-            let state = KeyRow(key).state
-            if key.state == .destroyed || key.state == .pendingDestruction || !key.enabled {
-                let condition =
-                    switch key.state {
-                    case .destroyed: "destroyed"
-                    case .pendingDestruction: "pending destruction"
-                    default: "disabled"
-                    }
-                warnings.append("\(key.name) is \(condition), so it cannot be used through the alias")
-            } else if key.state != .active {
-                warnings.append("\(key.name) is in the state \(state), so it cannot protect new data")
-            }
-            if let earlier, earlier.algorithm != key.algorithm || earlier.purpose != key.purpose {
-                warnings.append(
-                    "\(key.name) has the algorithm \(key.algorithm) and the purpose \(key.purpose), but "
-                        + "\(earlier.name) has \(earlier.algorithm) and \(earlier.purpose)")
-            }
-            return warnings
+            await AliasAdvice.warn(ofPointingTo: after.key, awayFrom: row.earlierKey, by: client)
         }
     }
 

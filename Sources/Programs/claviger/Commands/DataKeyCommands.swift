@@ -2,6 +2,7 @@ import Administration
 import ArgumentParser
 import ClientAPI
 import KeyFormats
+import KeyJobs
 
 /// The commands that make data keys and random bytes, and move ciphertexts.
 extension CryptoCommands {

@@ -2,6 +2,7 @@ import Administration
 import ArgumentParser
 import ClientAPI
 import FoundationEssentials
+import KeyJobs
 import ProgramSupport
 import StreamEncryption
 
@@ -123,21 +124,8 @@ extension CryptoCommands {
                 if rsa.oaep {
                     return try await $0.oaep(.asymmetricDecrypt, ciphertext, key: key, hash: rsa.hash).output
                 }
-                do {
-                    return try await $0.decrypt(
-                        ciphertext: ciphertext, context: use.pairs(), key: key.name,
-                        allowCompromised: use.allowCompromised
-                    ).plaintext
-                } catch let error as ClientError where name == nil && error.reason == ReasonName.unknownPlacement {
-                    throw ClientError(
-                        error.code, error.message + ". For a partner's ciphertext, name the copy of its key")
-                } catch let error as ClientError where error.code == .ciphertextRejected {
-                    guard let state = await KeyCopy.stateOfMissingCopy(key.name, for: ciphertext, by: $0) else {
-                        throw error
-                    }
-                    throw ClientError(
-                        error.code, "\(error.message). The subscription \(key.name) is \(state), and has no copy")
-                }
+                return try await $0.plaintext(
+                    of: ciphertext, key: name, context: use.pairs(), allowCompromised: use.allowCompromised)
             }
         }
 

@@ -1,6 +1,7 @@
 import Administration
 import ArgumentParser
 import ClientAPI
+import KeyJobs
 import KeyModel
 import ProgramSupport
 import TimeFormats
@@ -60,15 +61,11 @@ struct KeyCacheCommand: AsyncParsableCommand {
         wanted.maxAgeMs = maxAge?.milliseconds ?? 0
         wanted.maxMessages = maxMessages ?? 0
         wanted.inherited = inherit
-        let (found, subject) = try await federation.use(needing: "cache policies") { client in
-            // The answer shows a lower age, but not a lower bound on messages.
-            var hadCaches = false
-            if maxMessages != nil { hadCaches = (try? await client.cachePolicy(of: name))?.longestAgeMs != 0 }
-            let found = try await choices == 0 ? client.cachePolicy(of: name) : replace(with: wanted, by: client)
+        let (found, subject) = try await federation.use(needing: "cache policies") {
+            client -> (Claviger_V1_CachePolicy, String) in
+            guard choices == 0 else { return try await CachePolicyChange(of: name, to: wanted).run(by: client) }
+            let found = try await client.cachePolicy(of: name)
             let subject = await client.ownName(of: name)
-            if choices > 0, found.longestAgeMs > found.maxAgeMs || hadCaches {
-                await client.remainders(after: .caching, of: subject).warn()
-            }
             return (found, subject)
         }
         let row = Row(
@@ -77,25 +74,6 @@ struct KeyCacheCommand: AsyncParsableCommand {
             copyFrom: found.copyFrom.isEmpty ? nil : found.copyFrom)
         try federation.output.item(row, text: Self.sentences(about: subject, row))
         if found.tenantUnknown { Console.complain("warning: the tenant \(name) has no keys: check its spelling") }
-    }
-
-    /// Explains why a lower age can require approval.
-    private func replace(with wanted: Claviger_V1_CachePolicy, by client: FailoverClient) async throws
-        -> Claviger_V1_CachePolicy
-    {
-        do throws(ClientError) {
-            return try await client.setCachePolicy(wanted, of: name)
-        } catch {
-            if error.code == .approvalRequired, maxAge != nil, maxMessages == nil,
-                let present = try? await client.cachePolicy(of: name), present.maxMessages != 0,
-                wanted.maxAgeMs <= present.maxAgeMs
-            {
-                Console.complain(
-                    "this lifts the bound on messages: to change only the age, add --max-messages "
-                        + "\(present.maxMessages)")
-            }
-            throw error
-        }
     }
 
     private static func sentences(about subject: String, _ row: Row) -> String {

@@ -1,10 +1,7 @@
 import Administration
 import ArgumentParser
 import ClientAPI
-import Glibc
-import KeyFormats
-import ProgramSupport
-import TimeFormats
+import KeyJobs
 
 private let certificatesFeature = "certificates of keys"
 
@@ -21,34 +18,11 @@ extension KeyCommand {
         var file: String
 
         func run() async throws {
-            let bytes = try Input.read(file)
-            let der = PEMBlock.all(in: bytes).first { $0.label == "CERTIFICATE" }?.bytes ?? bytes
-            // A private key that is given by mistake must not travel.
-            guard let fields = CertificateFields(der: der) else {
-                throw CommandFailure(
-                    "\(file) has no X.509 certificate in PEM or DER of at most \(CertificateFields.maximumBytes) bytes")
-            }
-            let answer = try await key.federation.use(needing: certificatesFeature) { client in
-                let answer = try await client.setKeyCertificate(der, of: key.name)
-                await Self.warn(of: fields, storedAs: answer, asking: client)
-                return answer
+            let certificate = try KeyCertificateFile(file)
+            let answer = try await key.federation.use(needing: certificatesFeature) {
+                try await certificate.store(with: key.name, by: $0)
             }
             try key.print(answer, saying: "stored")
-        }
-
-        /// Both cases are allowed, but they are more often a file of last year than an intention.
-        private static func warn(
-            of fields: CertificateFields, storedAs answer: Claviger_V1_KeyCertificateResponse,
-            asking client: FailoverClient
-        ) async {
-            // Times in this format sort as texts.
-            if fields.notAfter < TimestampFormat.text(seconds: Int64(time(nil))) {
-                Console.complain("warning: the certificate expired at \(fields.notAfter)")
-            }
-            guard let key = await client.keyIfVisible(answer.name), key.primaryVersion != answer.version else { return }
-            Console.complain(
-                "warning: programs do not see this certificate, because a token shows only the primary version, "
-                    + "\(key.primaryVersion): have one issued for `claviger key public \(key.name)`")
         }
     }
 

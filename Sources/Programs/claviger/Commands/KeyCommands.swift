@@ -1,10 +1,9 @@
 import Administration
 import ArgumentParser
 import ClientAPI
+import KeyJobs
 import KeyModel
-import NIOCore
 import ProgramSupport
-import Topology
 
 /// `claviger key`
 struct KeyCommand: ParsableCommand {
@@ -84,57 +83,11 @@ struct KeyCommand: ParsableCommand {
         var withoutPartners = false
 
         func run() async throws {
-            var hasCaches = false
-            let row = try await key.show { client in
-                // The algorithm only sets the time limits, so a caller who may not read it rotates all the same.
-                let described = try? await client.keyDetails(key.name, confirmed: false, timeout: .seconds(1))
-                let algorithm = described?.key.algorithm ?? ""
-                hasCaches = described?.hasCaching ?? false
-                let rotated = try await client.rotateKey(
-                    key.name, expectedGeneration: expected.generation, withoutPartners: withoutPartners,
-                    algorithm: algorithm, timeout: key.federation.limit(making: algorithm)
-                ).key
-                return rotated.awaitsPartners ? await awaitPartners(of: rotated, by: client) : rotated
-            }
-            if hasCaches { await warnOfCaches(of: row.name) }
-            if let warning = row.sharedSecretWarning { Console.complain("warning: \(warning)") }
-            guard let newest = row.versions.last, newest.state == KeyStatus.pending.text else { return }
-            guard row.awaitsPartners == true else {
-                return Console.complain(
-                    "version \(newest.version) is pending, because a holder does not answer. It comes into use "
-                        + "automatically when every holder has received it, or is too stale to serve requests")
-            }
-            let publications = try? await key.federation.use { try await $0.publications(in: row.name) }
-            let diverged = publications?.first { $0.key == row.name && $0.state == "diverged" && $0.awaited != 0 }
-            if let diverged {
-                return Console.complain(
-                    "version \(newest.version) is pending, because the copy of the partner \(diverged.partner) has "
-                        + "diverged, and takes no new version. It comes into use when that partner has subscribed "
-                        + "anew, or its lease has ended: see `claviger doctor`, or repeat this command with "
-                        + "--without-partners")
-            }
-            Console.complain(
-                "version \(newest.version) is pending, because a partner has not confirmed it. It comes into use "
-                    + "automatically when the partner has it, or its lease has ended: see `claviger publication list "
-                    + "\(row.name)`, or repeat this command with --without-partners")
-        }
-
-        private func warnOfCaches(of name: String) async {
-            let answer = try? await key.federation.use { try await $0.keyDetails(name, confirmed: true) }
-            guard let answer, let last = KeyCachingRow(answer.caching).sealing.last else { return }
-            Console.complain("\(last.text): re-encrypt its data and retire it only after that time")
-        }
-
-        /// A partner with a link has the version after its next pull. Returns the key as it was last seen.
-        private func awaitPartners(of rotated: Claviger_V1_Key, by client: FailoverClient) async -> Claviger_V1_Key {
-            let end = ContinuousClock.now + .seconds(key.federation.timeout)
-            var latest = rotated
-            while latest.primaryVersion < rotated.versions.count, .now < end {
-                try? await Task.sleep(for: .milliseconds(250))
-                guard let seen = try? await client.describeKey(rotated.name, confirmed: true) else { break }
-                latest = seen
-            }
-            return latest
+            var rotation = KeyRotation(of: key.name, patience: .seconds(key.federation.timeout))
+            rotation.expectedGeneration = expected.generation
+            rotation.withoutPartners = withoutPartners
+            let row = try await key.show { try await rotation.run(by: $0, timeLimit: key.federation.limit(making:)) }
+            await rotation.warn(about: row, asking: key.federation)
         }
     }
 

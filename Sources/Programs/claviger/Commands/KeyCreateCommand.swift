@@ -1,6 +1,7 @@
 import Administration
 import ArgumentParser
 import ClientAPI
+import KeyJobs
 import KeyModel
 import NIOCore
 

@@ -1,6 +1,7 @@
 import Administration
 import ArgumentParser
 import ClientAPI
+import KeyJobs
 import ProgramSupport
 
 /// The commands of `claviger key` for states, rotation and destruction.
@@ -139,18 +140,6 @@ enum KeyLifecycleCommands {
         static let configuration = CommandConfiguration(
             commandName: "floor", abstract: "Sets the oldest version that may still decrypt or verify.")
 
-        private struct Row: Encodable {
-            let floor: UInt32
-            let dryRun: Bool
-            let hit: UsageRow
-            /// In a dry run: the clusters for which the floor would be refused.
-            let refusedFor: [String]
-            /// The versions below the floor under which caches may still seal. Nil for none.
-            let cached: [KeyCachingRow.SealingRow]?
-            /// Nil in a dry run, and for none.
-            let mayStillServe: [RemainderRow]?
-        }
-
         @OptionGroup var key: KeyOptions
 
         @Option(help: ArgumentHelp("The oldest version that stays usable.", valueName: "n"))
@@ -164,31 +153,21 @@ enum KeyLifecycleCommands {
         @OptionGroup var expected: KeyGeneration
 
         func run() async throws {
-            let (answer, remainders) = try await key.federation.use { client in
-                let answer = try await client.setFloor(
-                    version, of: key.name, isDryRun: dryRun, overriding: overrides.clusters,
-                    evenIfCached: caches.evenIfCached, expectedGeneration: expected.generation)
-                let remainders = dryRun ? [] : await client.remainders(after: .keyState, of: answer.key.name)
-                return (answer, remainders)
+            var floor = KeyFloor(version, isDryRun: dryRun)
+            floor.overriddenClusters = overrides.clusters
+            floor.evenIfCached = caches.evenIfCached
+            let effect = try await key.federation.use {
+                try await floor.set(on: key.name, expectedGeneration: expected.generation, by: $0)
             }
-            let hit = UsageRow(answer.hit)
-            let title = "the floor \(dryRun ? "would be" : "is") version \(version), which affects:\n"
-            let refusedFor = dryRun ? hit.clusters.map(\.cluster).filter { !overrides.clusters.contains($0) } : []
-            var text = title + hit.text(ifEmpty: "no recorded caller")
-            if !refusedFor.isEmpty {
-                text += "\n\nthe floor would be refused, because of \(refusedFor.joined(separator: ", "))"
+            var text = "the floor \(dryRun ? "would be" : "is") version \(version), which affects:\n"
+            text += effect.row.hit.text(ifEmpty: "no recorded caller")
+            if !effect.row.refusedFor.isEmpty {
+                text += "\n\nthe floor would be refused, because of \(effect.row.refusedFor.joined(separator: ", "))"
             }
-            let original = answer.key.originalNumber(of:)
-            let cached = KeyCachingRow(answer.caching).sealing.filter { original($0.version) < version }
-            if !cached.isEmpty { text += "\n\n" + cached.map(\.text).joined(separator: "\n") }
-            if dryRun, !caches.evenIfCached, cached.contains(where: { original($0.version) >= answer.key.floor }) {
-                text += "\nuntil then the floor would be refused"
-            }
-            let row = Row(
-                floor: version, dryRun: dryRun, hit: hit, refusedFor: refusedFor, cached: cached.isEmpty ? nil : cached,
-                mayStillServe: remainders.isEmpty ? nil : remainders)
-            try key.federation.output.item(row, text: text)
-            remainders.warn()
+            if let cached = effect.row.cached { text += "\n\n" + cached.map(\.text).joined(separator: "\n") }
+            if effect.isRefusedForCaches { text += "\nuntil then the floor would be refused" }
+            try key.federation.output.item(effect.row, text: text)
+            effect.row.mayStillServe?.warn()
         }
     }
 

@@ -1,6 +1,8 @@
+import Administration
 import ArgumentParser
 import ClientAPI
 import KeyFormats
+import KeyJobs
 
 /// The commands of key agreement and encapsulation.
 extension CryptoCommands {

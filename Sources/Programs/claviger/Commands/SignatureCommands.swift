@@ -2,7 +2,7 @@ import Administration
 import ArgumentParser
 import ClientAPI
 import ClientSigning
-import KeyFormats
+import KeyJobs
 
 /// The commands of signatures and MACs.
 extension CryptoCommands {
@@ -43,8 +43,6 @@ extension CryptoCommands {
         @Option(help: ArgumentHelp("The MAC, in any format that --signature accepts.", valueName: "file"))
         var mac: String?
 
-        private var noun: String { mac == nil ? "signature" : "MAC" }
-
         func validate() throws {
             guard (signature == nil) != (mac == nil) else {
                 throw ValidationError("either --signature or --mac is required")
@@ -62,49 +60,11 @@ extension CryptoCommands {
                 if mac != nil { return try await $0.verify(mac: claimed, of: Mac.message(), key: reference) }
                 return try await scheme.input(for: reference, client: $0).verify(claimed)
             }
-            if answer.hasMadeBy { throw refusal(of: answer.madeBy) }
-            guard answer.valid else {
-                let versions = use.version.map { "version \($0)" } ?? "any usable version"
-                let lines = ["the \(noun) is not valid under \(versions) of the key"] + hints(for: answer, claimed)
-                throw CommandFailure(lines.joined(separator: "\n"))
-            }
+            let check = SignatureCheck(
+                key: key.name, version: use.version, isMAC: mac != nil, padding: scheme.padding,
+                saltLength: scheme.saltLength, format: scheme.format)
+            try check.requireValid(claimed, by: answer)
             try key.federation.output.item(["version": answer.keyVersion], text: "valid: version \(answer.keyVersion)")
-        }
-
-        /// With the code that naming the version would have given.
-        private func refusal(of maker: Claviger_V1_UnusableVersion) -> ClientError {
-            let advice =
-                maker.isCompromised
-                ? "Anyone who has that version's material could have made it; to accept it anyway, add "
-                    + "--allow-compromised"
-                : "`claviger key show \(key.name)` lists the versions"
-            return ClientError(
-                .invalidKeyState,
-                "the \(noun) matches version \(maker.version) of the key, which may not be used: "
-                    + "\(maker.reason). \(advice)")
-        }
-
-        /// What else than a forgery could explain the answer.
-        private func hints(for answer: Claviger_V1_VerifyResponse, _ claimed: [UInt8]) -> [String] {
-            var hints: [String] = []
-            let untried = answer.untriedVersions
-            if !untried.isEmpty {
-                let numbers = untried.prefix(10).map { "\($0)" } + (untried.count > 10 ? ["..."] : [])
-                hints.append(
-                    "versions that are destroyed or expired were not tried: \(numbers.joined(separator: ", "))")
-            }
-            let isPSS = answer.algorithm.hasPrefix("rsa") && scheme.padding?.lowercased() != "pkcs1"
-            if isPSS, scheme.saltLength?.lowercased() != "auto" {
-                hints.append("another signer may have used another salt (--salt-length auto) or --padding pkcs1")
-            }
-            guard answer.algorithm.hasPrefix("ecdsa") else { return hints }
-            let looksRaw = [64, 96, 132].contains(claimed.count)
-            let isRawAsked = scheme.format?.lowercased() == "raw"
-            if looksRaw, !isRawAsked { hints.append("the signature has the length of raw r and s: try --format raw") }
-            if !looksRaw, isRawAsked {
-                hints.append("the signature does not have the length of raw r and s: try --format der")
-            }
-            return hints
         }
     }
 

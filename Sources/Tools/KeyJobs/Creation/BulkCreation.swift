@@ -1,27 +1,28 @@
 import Administration
-import ClientAPI
-import NIOCore
+package import ClientAPI
+package import NIOCore
 import ProgramSupport
 
 /// Makes the keys of a file, a few batches at a time. A key that exists as it is asked for is left alone, so that a run
 /// can be repeated.
-struct BulkCreation: Sendable {
+package struct BulkCreation: Sendable {
     /// What came of a run.
-    struct Summary: Encodable {
-        struct Failure: Encodable {
+    package struct Summary: Encodable {
+        /// A key that was not created.
+        package struct Failure: Encodable {
             let line: Int
             let name: String
             let code: String
             let message: String
         }
 
-        var created = 0
-        var existing = 0
+        package var created = 0
+        package var existing = 0
         /// Keys that were not sent, because a whole batch of their placement had failed.
-        var skipped = 0
-        var failures: [Failure] = []
+        package var skipped = 0
+        package var failures: [Failure] = []
 
-        var text: String {
+        package var text: String {
             let counts =
                 "\(created) created, \(existing) existing, \(failures.count) failed"
                 + (skipped > 0 ? ", \(skipped) skipped" : "")
@@ -44,13 +45,20 @@ struct BulkCreation: Sendable {
 
     private static let batchesAtOnce = 4
 
-    let client: FailoverClient
+    private let client: FailoverClient
     /// Every key's request, but for the name.
-    let template: Claviger_V1_CreateKeyRequest
+    private let template: Claviger_V1_CreateKeyRequest
     /// For each batch.
-    let timeout: TimeAmount
+    private let timeout: TimeAmount
 
-    func run(_ file: KeyNameFile) async -> Summary {
+    package init(client: FailoverClient, template: Claviger_V1_CreateKeyRequest, timeout: TimeAmount) {
+        self.client = client
+        self.template = template
+        self.timeout = timeout
+    }
+
+    /// Sends the batches. After one has failed as a whole, the rest of its placement is skipped.
+    package func run(_ file: KeyNameFile) async -> Summary {
         let size = template.batchSize
         let total = file.count
         let batches = file.placements.enumerated().flatMap { placement, entries in

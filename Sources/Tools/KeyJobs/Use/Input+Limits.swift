@@ -1,13 +1,13 @@
-import Administration
+package import Administration
 import ClientAPI
 import KeyCrypto
-import KeyFormats
-import StreamEncryption
+package import KeyFormats
+package import StreamEncryption
 
 /// The inputs of operations on keys. Each is refused above the limit that its operation has, with the way around it.
 extension Input {
     /// What `decrypt` found on standard input.
-    enum Encrypted {
+    package enum Encrypted {
         case ciphertext([UInt8])
         /// The segments are still unread.
         case stream(StreamHeader)
@@ -23,28 +23,29 @@ extension Input {
     private static let resultLimit = 32 << 10
 
     /// What a node encrypts in one call.
-    static func plaintext() throws -> [UInt8] {
+    package static func plaintext() throws -> [UInt8] {
         try plaintext(
             limit: MessageCipher.plaintextLimit,
             advice: ", the most that a node encrypts; use --stream for input of any size")
     }
 
-    /// A node names the lower limits of other keys and hashes.
-    static func oaepPlaintext() throws -> [UInt8] {
+    /// What OAEP encrypts with the largest key. A node names the lower limits of other keys and hashes.
+    package static func oaepPlaintext() throws -> [UInt8] {
         try plaintext(
             limit: oaepPlaintextLimit,
             advice: ", the most that OAEP encrypts with rsa-4096 (318 with rsa-3072, 190 with rsa-2048); "
                 + "use an aes-256 key and --stream for input of any size")
     }
 
-    static func oaepCiphertext() throws -> [UInt8] {
+    /// A ciphertext of OAEP.
+    package static func oaepCiphertext() throws -> [UInt8] {
         try ciphertext(
             after: [], limit: oaepCiphertextLimit,
             advice: "the longest ciphertext of OAEP; omit --oaep for a ciphertext of aes-256 or of --stream")
     }
 
     /// A ciphertext of one call, or the header of a stream.
-    static func ciphertextOrStream() throws -> Encrypted {
+    package static func ciphertextOrStream() throws -> Encrypted {
         let beginning = try InputFile.standard.read(upTo: StreamHeader.magic.count)
         guard beginning == StreamHeader.magic else {
             guard !beginning.isEmpty else {
@@ -64,8 +65,8 @@ extension Input {
         }
     }
 
-    /// A stream's segments are bound to its wrapped data key, so a node cannot move it to another key.
-    static func ciphertextToReencrypt() throws -> [UInt8] {
+    /// Refuses a stream: its segments are bound to its wrapped data key, so a node cannot move it to another key.
+    package static func ciphertextToReencrypt() throws -> [UInt8] {
         guard case .ciphertext(let bytes) = try ciphertextOrStream() else {
             throw CommandFailure(
                 "standard input is from 'encrypt --stream' or a cache, which a node cannot re-encrypt. Give any "
@@ -76,13 +77,13 @@ extension Input {
     }
 
     /// A signature or a MAC.
-    static func signature(_ path: String?) throws -> [UInt8] {
+    package static func signature(_ path: String?) throws -> [UInt8] {
         let advice = ", and the longest signature has 4627; provide the message on standard input, not as the signature"
         return printed(try read(path, limit: resultLimit, advice: advice)).bytes
     }
 
     /// The ciphertext that `encapsulate` made.
-    static func encapsulation() throws -> PrintedBytes {
+    package static func encapsulation() throws -> PrintedBytes {
         let advice = ", and the longest ciphertext of 'encapsulate' has 1568; 'decrypt' opens other ciphertexts"
         return printed(try read(limit: resultLimit, advice: advice))
     }

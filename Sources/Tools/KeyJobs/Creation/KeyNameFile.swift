@@ -4,7 +4,7 @@ import KeyModel
 
 /// A file with the name of a key on each line. Blanks around a name, empty lines and lines that begin with `#` are
 /// passed over.
-struct KeyNameFile {
+package struct KeyNameFile {
     /// A name, and the number of its line.
     struct Entry: Sendable {
         let name: String
@@ -18,10 +18,10 @@ struct KeyNameFile {
     private(set) var placements: [[Entry]] = []
     private var places: [PlacementName: Int] = [:]
 
-    var count: Int { placements.reduce(0) { $0 + $1.count } }
+    package var count: Int { placements.reduce(0) { $0 + $1.count } }
 
     /// Reads a file, or standard input for `-`. Throws with the lines that are wrong.
-    init(reading path: String) throws {
+    package init(reading path: String) throws {
         let source = path == "-" ? "standard input" : path
         var text = try TextFile.decode(
             Input.read(path == "-" ? nil : path, limit: Self.maximumBytes, advice: "; split it"), source: source,
