@@ -1,7 +1,7 @@
 import Administration
 import ArgumentParser
 import Authority
-import Files
+import CertificateJobs
 import FoundationEssentials
 import Identity
 import KeyModel
@@ -108,22 +108,6 @@ struct AuthorityCommand: ParsableCommand {
             try Output(options.output).item(
                 Result(identity: uri, hostNames: names.all, directory: out, daysLeft: summary.daysLeft()),
                 text: "\(uri) in \(out), \(summary.validity)\(names.remark)")
-        }
-    }
-}
-
-extension CertificateAuthority {
-    /// Loads the authority that `--ca` names. If a file is missing, the error says what the option must name.
-    static func load(option directory: String) throws -> CertificateAuthority {
-        func isAuthority(_ path: String) -> Bool {
-            TextFile.exists("\(path)/ca.pem") && TextFile.exists("\(path)/ca-key.pem")
-        }
-        do {
-            return try load(from: directory)
-        } catch {
-            guard !isAuthority(directory) else { throw error }
-            let example = isAuthority("\(directory)/ca") ? "\(directory)/ca" : "one that 'claviger ca init' has created"
-            throw CommandFailure("\(error); --ca must name a directory with ca.pem and ca-key.pem, such as \(example)")
         }
     }
 }

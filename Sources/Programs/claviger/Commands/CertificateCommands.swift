@@ -2,10 +2,9 @@ import Addressing
 import Administration
 import ArgumentParser
 import Authority
-import Compliance
+import CertificateJobs
 import Enrollment
 import Files
-import FoundationEssentials
 import Identity
 import ProgramSupport
 import Topology
@@ -52,22 +51,11 @@ extension AuthorityCommand {
 
         func run() throws {
             let issuer = try CertificateAuthority.load(option: authority)
-            let text = try TextFile.read(request, limit: CertificateFile.limit, droppingMark: true)
-            let asked = try CertificateRequest(pem: text, for: uri, source: request)
-            let leaf = try issuer.sign(asked.publicKey, as: uri, hostNames: hosts.names(), days: days)
-            let names = CertificateSummary(leaf).hostNames
-            try PrivateFile.write(
-                CertificateFile.pem([leaf] + issuer.bundle(for: uri).certificates), to: out, mode: 0o644)
-            let omitted = asked.hostNames.subtracting(names)
-            if !omitted.isEmpty {
-                Console.complain(
-                    "warning: the request asks for \(omitted); the certificate gets such names only from --dns and --ip"
-                )
-            }
-            let key = CertificateSummary(leaf).key
+            let summary = try issuer.sign(requestAt: request, as: uri, hostNames: hosts.names(), days: days, to: out)
+            let key = summary.key
             try Output(options.output).item(
                 ["identity": uri.uri, "file": out, "key": key],
-                text: "certificate of \(uri) in \(out), key \(key)\(names.remark)")
+                text: "certificate of \(uri) in \(out), key \(key)\(summary.hostNames.remark)")
         }
     }
 
@@ -80,13 +68,7 @@ extension AuthorityCommand {
 
         func run() throws {
             let directory = try options.identityDirectory()
-            let all = try CertificateFile.read(file)
-            let bundle = TrustBundle(Array(all.dropFirst()))
-            let identity = try directory.install(all[0], trusting: bundle, source: file).identity
-            for foreign in identity.map({ bundle.foreignAuthorities(to: $0.trustDomain) }) ?? [] {
-                Console.complain(
-                    "warning: the authority \(foreign) is now trusted; to undo this, use 'claviger ca trust --remove'")
-            }
+            try directory.accept(file)
             try options.report(directory)
         }
     }
@@ -151,17 +133,7 @@ extension AuthorityCommand {
                 isRenewed = try await SignerClient(signer, for: directory)
                     .renew(onlyIfDue: ifDue, jurisdictions: jurisdiction.map { [$0] } ?? [])
             } else if let authority {
-                let issuer = try CertificateAuthority.load(option: authority)
-                let former = try CertificateFile.read(directory.certificatePath)[0]
-                let names = try hosts.names()
-                let leaf = try issuer.renew(former, hostNames: names.isEmpty ? nil : names, days: days)
-                let bundle = CertificateSummary(leaf).identity.map(issuer.bundle(for:)) ?? issuer.bundle
-                try directory.install(leaf, trusting: bundle, source: authority)
-                let dropped = CertificateSummary(former).hostNames.subtracting(CertificateSummary(leaf).hostNames)
-                if !dropped.isEmpty {
-                    Console.complain(
-                        "warning: the certificate no longer has \(dropped): --dns and --ip replace all names")
-                }
+                try directory.renew(byAuthorityIn: authority, hostNames: hosts.names(), days: days)
             }
             try options.report(directory, note: isRenewed ? nil : "not due yet")
         }
@@ -190,48 +162,12 @@ extension AuthorityCommand {
             guard (authority == nil) != (options.identity == nil) else {
                 throw ValidationError("specify one of --ca and --identity")
             }
-            let added = try Self.authorities(in: add)
-            let removed = try Self.authorities(in: remove)
-            if !add.isEmpty { try refuseForeignAuthorities() }
-            var absent: [String] = []
-            let bundle = try changeTrust { present in
-                absent = removed.anchors.filter { !present.contains(key: $0.key) }.map { "\($0)" }
-                return present.adding(added).filter { !removed.contains(key: $0.key) }
-            }
-            for name in absent {
-                Console.complain("warning: the authority \(name) was not trusted, so nothing is removed for it")
-            }
-            if absent.count < removed.anchors.count { [RemainderRow].after(.authority).warn() }
+            let change = try TrustChange(adding: add, removing: remove)
+            let holder = try authority.map(TrustChange.Holder.authority) ?? .identity(options.identityDirectory())
+            let bundle = try change.apply(to: holder)
             try Output(options.output).list(
                 bundle.anchors.map { Row(authority: "\($0)", ends: $0.ends.timestampText, key: $0.key) },
                 [Column("authority") { $0.authority }, Column("ends") { $0.ends }, Column("key") { $0.key }])
-        }
-
-        private func changeTrust(_ change: (TrustBundle) -> TrustBundle) throws -> TrustBundle {
-            if let authority { return try CertificateAuthority.changeTrust(in: authority, change) }
-            return try options.identityDirectory().changeTrust(change)
-        }
-
-        private func refuseForeignAuthorities() throws {
-            let path = try authority.map { "\($0)/ca.pem" } ?? options.identityDirectory().certificatePath
-            // An authority that names no trust domain issues nothing through this program.
-            guard let domain = try CertificateSummary(CertificateFile.read(path)[0]).identity?.trustDomain else {
-                return
-            }
-            let present =
-                try authority.map(CertificateAuthority.bundle(in:))
-                ?? TrustBundle(path: options.identityDirectory().authorityPath)
-            for file in add { try TrustBundle(path: file).checkMayJoin(present, of: domain, source: file) }
-        }
-
-        private static func authorities(in files: [String]) throws -> TrustBundle {
-            try files.reduce(TrustBundle([])) { all, file in
-                let found = try TrustBundle(path: file)
-                guard found.certificates.allSatisfy({ CertificateSummary($0).isAuthority }) else {
-                    throw LocatedError(file, "contains a certificate that is not a CA certificate")
-                }
-                return all.adding(found)
-            }
         }
     }
 

@@ -2,10 +2,9 @@ import Addressing
 import Administration
 import ArgumentParser
 import Authority
+import CertificateJobs
 import ClientAPI
-import Enrollment
 import Files
-import FoundationEssentials
 import Identity
 import Logging
 import ProgramSupport
@@ -98,29 +97,16 @@ extension NodeCommand {
 
         func run() throws {
             let issuer = try CertificateAuthority.load(option: authority)
-            let identity = SPIFFEID.node(trustDomain: issuer.trustDomain, region: region, name: name)
-            try issuer.checkMayIssue(identity)
-            if let topology { try check(identity, by: issuer.scope, against: topology) }
-            let now = Date()
-            let store = JoinTokenStore(authority: authority)
-            let secret = try store.create(for: identity, hostNames: hosts.names(), now: now)
-            let token = try JoinToken(secret: secret, identity: identity, signer: signer, authority: issuer.certificate)
-                .text()
-            let ends = (now + JoinTokenStore.lifetime).timestampText
+            let invitation = try JoinInvitation(
+                for: name, in: region, by: issuer, at: authority, signer: signer, hostNames: hosts.names(),
+                topology: topology)
+            let identity = invitation.identity
+            let token = invitation.token
+            let ends = invitation.ends.timestampText
             if let out { try PrivateFile.write(token + "\n", to: out, replacing: true) }
             try Output(options.output).item(
                 ["identity": identity.uri, "ends": ends, out == nil ? "token" : "file": out ?? token],
                 text: out.map { "token of \(identity) in \($0), for one 'claviger node join' until \(ends)" } ?? token)
-        }
-
-        private func check(_ identity: SPIFFEID, by scope: AuthorityScope, against path: String) throws {
-            let topology = try FederationTopology.load(from: path)
-            guard let known = topology.node(named: name).map(topology.identity) else {
-                throw LocatedError(path, "there is no node \(name)")
-            }
-            guard known == identity else { throw LocatedError(path, "node \(name) is \(known), not \(identity)") }
-            let problem = scope.problem(vouchingFor: identity.uri) { topology.region(named: $0)?.jurisdictions }
-            if let problem { throw LocatedError(path, problem) }
         }
     }
 
@@ -145,56 +131,9 @@ extension NodeCommand {
 
         func run() async throws {
             let directory = try options.identityDirectory()
-            let token: JoinToken
-            do {
-                token = try readToken()
-            } catch let problem as LocatedError where !replace && tokenFile != "-" {
-                return try keep(directory, despite: problem)
-            }
-            if let present = try? directory.summary().identity, present != token.identity {
-                throw LocatedError(
-                    directory.path, "contains the identity \(present), but the token is for \(token.identity)")
-            }
-            let isJoined = (try? IdentityMaterial(reading: directory).check(expecting: token.identity)) != nil
-            guard replace || !isJoined else {
-                return try options.report(
-                    directory, note: "the node has already joined; use --replace to generate a new key")
-            }
-            guard replace || !TextFile.exists(directory.keyPath) || TextFile.exists(directory.pendingKeyPath) else {
-                throw LocatedError(directory.keyPath, "the file exists and is not overwritten without --replace")
-            }
-            try await SignerClient(signer ?? token.signer, for: directory).join(with: token)
-            try options.report(directory)
-        }
-
-        private func readToken() throws -> JoinToken {
-            if tokenFile != "-" { try SecretFileOption.require(tokenFile, of: "--token-file") }
-            let path = tokenFile == "-" ? "standard input" : tokenFile
-            let text =
-                tokenFile == "-"
-                ? try TextFile.decode(Input.read(), source: path, droppingMark: true)
-                : try TextFile.read(path, limit: CertificateFile.limit, droppingMark: true)
-            return try JoinToken(parsing: text, source: path)
-        }
-
-        /// Succeeds without a token if the directory holds a node's valid identity. A pod runs this command before each
-        /// start, long after its spent token was removed or blanked.
-        private func keep(_ directory: IdentityDirectory, despite problem: LocatedError) throws {
-            let advice = "get a token with 'claviger node add'"
-            guard TextFile.exists(directory.certificatePath) else {
-                throw CommandFailure("\(problem); \(directory.path) has not joined yet, so \(advice)")
-            }
-            guard let identity = try directory.summary().identity, identity.nodeName != nil else {
-                throw CommandFailure(
-                    "\(problem); \(directory.path) contains no node identity, so specify another directory")
-            }
-            do {
-                _ = try IdentityMaterial(reading: directory).check(expecting: identity)
-            } catch {
-                throw CommandFailure("\(error); \(advice) and join with --replace (\(problem))")
-            }
-            if TextFile.exists(tokenFile) { Console.complain("warning: \(problem)") }
-            try options.report(directory, note: "the node has already joined, and requires no token")
+            let join = NodeJoin(into: directory, tokenFile: tokenFile, signer: signer, replaces: replace)
+            let note = try await join.run()
+            try options.report(directory, note: note)
         }
     }
 }

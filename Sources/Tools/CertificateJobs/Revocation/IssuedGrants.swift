@@ -39,7 +39,8 @@ struct IssuedGrants {
             return await group.reduce(into: [Answer]()) { $0.append($1) }
         }
         for answer in answers.sorted(by: { $0.placement < $1.placement }) {
-            rows += answer.grants.filter { $0.cause != "ended" && $0.issuer == issuer ?? $0.issuer }.map(GrantRow.init)
+            let issued = answer.grants.filter { grant in issuer == nil || grant.issuer == issuer }
+            rows += issued.filter { $0.cause != "ended" }.map(GrantRow.init)
             guard let problem = answer.problem else { continue }
             unlisted.append(answer.placement)
             warnings.append(
