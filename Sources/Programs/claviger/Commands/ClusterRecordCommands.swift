@@ -1,7 +1,6 @@
 import Administration
 import ArgumentParser
-import ClientAPI
-import KeyModel
+import KubernetesKeys
 import ProgramSupport
 
 /// The commands of `claviger kubernetes` for the records of clusters.
@@ -39,12 +38,6 @@ enum ClusterRecordCommands {
                 "Removes the records of a cluster or snapshot that is gone, so that its versions can be destroyed.",
             discussion: "A destruction that only these records have held back beyond its deadline happens at once.")
 
-        private struct Result: Encodable {
-            let dryRun: Bool
-            var forgotten: [ClusterRecordRow] = []
-            var failures: [String]
-        }
-
         @OptionGroup var federation: FederationOptions
 
         @Argument(help: "The name under which the cluster or snapshot was recorded.", transform: ClusterName.parse)
@@ -57,7 +50,9 @@ enum ClusterRecordCommands {
         var dryRun = false
 
         func run() async throws {
-            let result = try await federation.useForClusterRecords { try await forget(by: $0) }
+            let result = try await federation.useForClusterRecords {
+                try await ForgottenRecords.forget(cluster, key: key, isDryRun: dryRun, by: $0)
+            }
             let table = Output.table(ClusterRecordRow.columns, of: result.forgotten)
             let title = dryRun ? "would forget" : "forgot"
             let text = result.forgotten.isEmpty ? "nothing was forgotten" : "\(title):\n\(table)"
@@ -73,28 +68,6 @@ enum ClusterRecordCommands {
                 let lines = ["records of \(cluster) may remain, so run this command again:"] + result.failures
                 throw CommandFailure(lines.joined(separator: "\n  "))
             }
-        }
-
-        private func forget(by client: FailoverClient) async throws -> Result {
-            var name = try key.map { try KeyName(parsing: $0) }
-            if let key { name = try KeyName(parsing: await client.ownName(of: key)) }
-            let survey = try await ClusterRecordSurvey(by: client, only: name?.placement.rawValue)
-            let records = survey.records(of: cluster).filter { $0.key == name?.description ?? $0.key }
-            guard !records.isEmpty || !survey.gaps.isEmpty else {
-                throw CommandFailure(
-                    "there is no record of \(cluster)\(key.map { " on \($0)" } ?? "") that you may see: `claviger "
-                        + "kubernetes list` shows the records")
-            }
-            var result = Result(dryRun: dryRun, failures: survey.gaps)
-            for record in records {
-                do {
-                    if !dryRun { try await client.forgetCluster(record) }
-                    result.forgotten.append(ClusterRecordRow(record))
-                } catch {
-                    result.failures.append("\(record.key): \(error)")
-                }
-            }
-            return result
         }
     }
 }

@@ -2,6 +2,7 @@ import Addressing
 import Administration
 import ArgumentParser
 import CPlatform
+import KubernetesKeys
 import KubernetesStorage
 import ProgramSupport
 import Transport
@@ -89,14 +90,9 @@ extension KubernetesCommand {
             let recorder = try await record.begin(etcd.isEmpty ? .snapshot : .live, in: federation)
             var inventory = Inventory(prefix: StoragePrefix(prefix), nameLimit: names)
             let sources = try await read(into: &inventory)
-            guard inventory.hasNamespaces || inventory.groups.contains(where: \.protection.isEncrypted) else {
-                throw CommandFailure(InspectionReport.lackOfNamespaces(below: inventory.prefix))
-            }
-            var report = InspectionReport(of: inventory, from: sources, expecting: resource)
-            await report.lookUpKeys(of: inventory, in: federation)
-            if report.complete {
-                report.record = try await recorder?.finish(report.recordedCounts, of: inventory.origin)
-            }
+            var report = try InspectionReport(of: inventory, from: sources, expecting: resource)
+            await report.lookUpKeys(of: inventory, in: federation, within: .seconds(federation.timeout))
+            if let recorder { try await report.store(by: recorder, origin: inventory.origin) }
             try federation.output.item(report, text: report.text(showingAll: all))
             for warning in report.warnings { Console.complain("WARNING: \(warning)") }
             try report.record?.conclude()

@@ -1,8 +1,8 @@
 import Administration
 import ArgumentParser
 import CPlatform
-import ClientAPI
 import FoundationEssentials
+import KubernetesKeys
 import KubernetesRewrite
 import ProgramSupport
 
@@ -86,27 +86,15 @@ extension KubernetesCommand {
             var progress = RewriteProgress()
             let report = try await federation.use { client in
                 // A wrong name fails here, before the cluster is called.
-                _ = try await targets(by: client)
+                _ = try await TargetKey.all(named: keys, by: client)
                 let rewrite = try Rewrite(
-                    access: access, options: options, describeKeys: { try await targets(by: client) },
+                    access: access, options: options,
+                    describeKeys: { try await TargetKey.all(named: keys, by: client) },
                     tell: { progress.show($0) })
                 return try await rewrite.run()
             }
             try federation.output.item(report, text: report.text)
             guard report.complete else { throw ExitCode.failure }
-        }
-
-        private func targets(by client: FailoverClient) async throws -> [TargetKey] {
-            let clusterID = try await client.describeFederation().clusterID
-            var targets: [TargetKey] = []
-            for name in keys {
-                let key = try await client.describeKey(name, confirmed: true)
-                let keyIDs = key.pluginKeyIDs(inFederation: clusterID)
-                let pending = key.versions.last { $0.state == .pending }?.number
-                targets.append(
-                    TargetKey(name: key.name, version: key.primaryVersion, pendingVersion: pending, keyIDs: keyIDs))
-            }
-            return targets
         }
     }
 }

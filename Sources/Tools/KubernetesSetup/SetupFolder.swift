@@ -1,32 +1,35 @@
-import Administration
 import Authority
 import Files
 import Glibc
 import Identity
-import KubernetesSetup
 import Topology
 
 /// Writes the files of `claviger kubernetes setup`. It adds what is missing, and never changes a file or a key.
-struct SetupFolder {
-    struct Entry: Encodable {
-        let path: String
+package struct SetupFolder {
+    /// A file of the setup.
+    package struct Entry: Encodable {
+        package let path: String
         /// False if an equal file was there.
-        let written: Bool
+        package let written: Bool
     }
 
-    struct Result {
-        let files: [Entry]
+    /// What is in the folder afterwards.
+    package struct Result {
+        package let files: [Entry]
         /// The fingerprint of the key that waits for its certificate; nil if the identity is complete.
-        let requestedKey: String?
+        package let requestedKey: String?
     }
 
     private static let fileLimit = 1 << 20
 
-    let setup: ClusterSetup
+    private let setup: ClusterSetup
+
+    package init(setup: ClusterSetup) { self.setup = setup }
 
     private var directory: IdentityDirectory { IdentityDirectory(setup.identityFolder) }
 
-    func write() throws -> Result {
+    /// Writes the missing files, and a signing request unless the identity is complete.
+    package func write() throws -> Result {
         let files = setup.files
         let missing = try missing(among: files)
         let needsRequest = try needsRequest()
@@ -55,7 +58,7 @@ struct SetupFolder {
             try Self.lines(TextFile.read($0.path, limit: Self.fileLimit, droppingMark: true)) != Self.lines($0.text)
         }
         guard changed.isEmpty else {
-            throw CommandFailure(
+            throw SetupError(
                 "nothing was written, because these files differ from what the options give: "
                     + "\(changed.map(\.path).joined(separator: ", ")); repeat the earlier options, or move the files "
                     + "away and compare them with the new ones. Keep every provider that has encrypted an object")

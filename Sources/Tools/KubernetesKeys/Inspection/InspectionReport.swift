@@ -1,43 +1,47 @@
-import Administration
+package import Administration
 import Bytes
 import ClientAPI
-import FoundationEssentials
-import KubernetesStorage
-import ProgramSupport
+package import KubernetesStorage
 
 /// The result of `claviger kubernetes inspect`.
-struct InspectionReport: Encodable {
+package struct InspectionReport: Encodable {
     /// The objects of one resource that are protected in the same way.
-    struct Row: Encodable {
-        let resource: String
-        let provider: Protection.Provider
-        @Nullable var providerName: String?
-        @Nullable var placement: String?
-        @Nullable var keyID: String?
-        @Nullable var key: String?
-        @Nullable var version: UInt32?
-        let objects: Int
+    package struct Row: Encodable {
+        package let resource: String
+        package let provider: Protection.Provider
+        @Nullable package var providerName: String?
+        @Nullable package var placement: String?
+        @Nullable package var keyID: String?
+        @Nullable package var key: String?
+        @Nullable package var version: UInt32?
+        package let objects: Int
         /// Whether the resource is meant to be encrypted, or may be.
-        let relevant: Bool
+        package let relevant: Bool
         /// The first objects that Claviger does not encrypt, if the resource is relevant.
-        let names: [String]
+        package let names: [String]
         /// If the key is a partner's: the names of this federation's copies.
         var copies: [String] = []
     }
 
-    let sources: [InspectedSource]
-    let prefix: String
-    let objects: Int
-    private(set) var counts: [Row]
-    private(set) var notes: [String] = []
+    package let sources: [InspectedSource]
+    package let prefix: String
+    package let objects: Int
+    package private(set) var counts: [Row]
+    package private(set) var notes: [String] = []
     /// Which objects the keys may be unable to decrypt.
-    private(set) var warnings: [String] = []
+    package private(set) var warnings: [String] = []
     /// Why the cluster may need versions that the counts do not show.
-    @Nullable private(set) var gap: String?
-    let complete: Bool
-    var record: ClusterRecordReport?
+    @Nullable package private(set) var gap: String?
+    package let complete: Bool
+    package private(set) var record: ClusterRecordReport?
 
-    init(of inventory: Inventory, from sources: [InspectedSource], expecting expected: [String]) {
+    /// Throws if the inventory has neither namespaces nor an encrypted object, as after a wrong prefix.
+    ///
+    /// - Parameter expected: resources that should be encrypted, even if none of their objects is.
+    package init(of inventory: Inventory, from sources: [InspectedSource], expecting expected: [String]) throws {
+        guard inventory.hasNamespaces || inventory.groups.contains(where: \.protection.isEncrypted) else {
+            throw CommandFailure(Self.lackOfNamespaces(below: inventory.prefix))
+        }
         let groups = inventory.groups
         let found = Set(groups.map(\.resource))
         let named = found.filter { resource in expected.contains { StoragePrefix.name($0, means: resource) } }
@@ -74,13 +78,19 @@ struct InspectionReport: Encodable {
         }
     }
 
-    static func lackOfNamespaces(below prefix: StoragePrefix) -> String {
+    private static func lackOfNamespaces(below prefix: StoragePrefix) -> String {
         "there are no namespaces below \(prefix), so this is not a whole cluster; check that --prefix is the API "
             + "server's --etcd-prefix, and add the etcd cluster of its --etcd-servers"
     }
 
+    /// Stores the counts if the inspection is complete.
+    package mutating func store(by recorder: ClusterRecorder, origin: InventoryOrigin) async throws {
+        guard complete else { return }
+        record = try await recorder.finish(recordedCounts, of: origin)
+    }
+
     /// Nothing in an object tells which of several copies the cluster uses, so it counts for each.
-    var recordedCounts: [ClusterRecorder.Count] {
+    private var recordedCounts: [ClusterRecorder.Count] {
         counts.flatMap { row -> [ClusterRecorder.Count] in
             guard let header = row.header else { return [] }
             let holding = row.copies.isEmpty ? [header.placement] : row.copies.map(Self.placement(ofKey:))
@@ -96,10 +106,12 @@ struct InspectionReport: Encodable {
 
     /// Looks the keys up by their IDs, names them, and compares their versions with those that the objects were written
     /// with. The counts hold without that, so a failure is only noted.
-    mutating func lookUpKeys(of inventory: Inventory, in federation: FederationOptions) async {
+    package mutating func lookUpKeys(
+        of inventory: Inventory, in federation: some FederationConnector, within time: Duration
+    ) async {
         let placements = Set(counts.compactMap(\.placement)).sorted()
         guard !placements.isEmpty else { return }
-        let deadline = ContinuousClock.now + .seconds(federation.timeout)
+        let deadline = ContinuousClock.now + time
         var cause = "the federation does not list them for this identity"
         do {
             try await federation.use { client in
@@ -166,36 +178,6 @@ struct InspectionReport: Encodable {
             warnings += missing.filter { !warnings.contains($0) }
         }
     }
-
-    /// The report for people. The cluster's users have chosen the names, so none of them may begin a line.
-    func text(showingAll: Bool) -> String {
-        let origins = sources.map {
-            "\($0.name) at revision \($0.revision): \($0.objects.counted("object")) below \(prefix)"
-        }
-        let columns: [Column<Row>] = [
-            Column("resource") { $0.resource }, Column("provider") { $0.providerText },
-            Column("key") { $0.keyText ?? "-" }, Column("version") { $0.version.map(String.init) ?? "-" },
-            Column("objects") { "\($0.objects)" },
-        ]
-        let shown = counts.filter { $0.relevant || showingAll }
-        var remarks = notes
-        if shown.count < counts.count {
-            let hidden = counts.filter { !$0.relevant }
-            let total = hidden.reduce(0) { $0 + $1.objects }
-            remarks.insert(
-                "Not shown: \(total.counted("object")) of \(hidden.count.counted("resource")) without any encrypted "
-                    + "object. Add --all to see them.", at: 0)
-        }
-        if !counts.contains(where: { $0.provider == .claviger }), complete {
-            remarks.insert("No object is encrypted with a key of Claviger.", at: 0)
-        }
-        let paragraphs =
-            [Self.paragraph(origins), shown.isEmpty ? "" : Output.table(columns, of: shown)]
-            + counts.map { Self.paragraph($0.listing) } + [Self.paragraph(remarks), record?.text ?? ""]
-        return paragraphs.filter { !$0.isEmpty }.joined(separator: "\n\n")
-    }
-
-    private static func paragraph(_ lines: [String]) -> String { lines.map(TerminalText.line).joined(separator: "\n") }
 }
 
 extension InspectionReport.Row {
@@ -215,23 +197,4 @@ extension InspectionReport.Row {
     }
 
     fileprivate var lacksName: Bool { keyID != nil && key == nil }
-
-    fileprivate var keyText: String? { key ?? keyID.map { "\(placement ?? "") \($0)" } }
-
-    fileprivate var providerText: String {
-        guard let providerName, providerName != provider.rawValue else { return provider.rawValue }
-        return "\(provider.rawValue) (\(providerName))"
-    }
-
-    fileprivate var listing: [String] {
-        guard !names.isEmpty else { return [] }
-        let state =
-            switch provider {
-            case .identity: "in plaintext"
-            case .unparsable: "that cannot be parsed"
-            default: "under \(providerText)"
-            }
-        let rest = objects > names.count ? ["  and \(objects - names.count) more; raise --names to see them"] : []
-        return ["\(resource) \(state):"] + names.map { "  \($0)" } + rest
-    }
 }

@@ -2,7 +2,7 @@ import Administration
 import ProgramSupport
 
 /// What has come of recording an inspection.
-struct ClusterRecordReport: Encodable {
+package struct ClusterRecordReport: Encodable {
     let cluster: String
     var records: [ClusterRecordRow] = []
     /// The keys that the cluster no longer needs at all.
@@ -11,7 +11,7 @@ struct ClusterRecordReport: Encodable {
     /// What was not stored, and why.
     var failures: [String] = []
 
-    var text: String {
+    package var text: String {
         guard !records.isEmpty else { return "nothing was recorded for \(cluster)" }
         let releases = released.map { "released \($0), under which \(cluster) has no objects any more" }
         let title = failures.isEmpty ? "recorded \(cluster):" : "recorded only a part of \(cluster):"
@@ -19,7 +19,7 @@ struct ClusterRecordReport: Encodable {
     }
 
     /// Writes the warnings to standard error, and throws unless everything was stored.
-    func conclude() throws {
+    package func conclude() throws {
         for warning in warnings { Console.complain("WARNING: \(warning)") }
         guard !failures.isEmpty else { return }
         let lines = ["the record of \(cluster) is not complete:"] + failures

@@ -1,58 +1,17 @@
-import Administration
-import ArgumentParser
+package import Administration
 import Bytes
 import ClientAPI
 import FoundationEssentials
 import KeyModel
 import KubernetesStorage
 
-/// The options of a command that can record what it has inspected.
-struct RecordOptions: ParsableArguments {
-    @Option(
-        name: .customLong("record"),
-        help: ArgumentHelp(
-            "Stores the counts under this name, so that floors and destruction refuse the versions that it needs.",
-            valueName: "cluster"), transform: ClusterName.parse)
-    var cluster: String?
-
-    @Option(
-        name: .customLong("record-key"),
-        help: ArgumentHelp(
-            "With --record: a key that the live cluster uses, even if no object is under it yet. Can be repeated.",
-            valueName: "key"))
-    var keys: [String] = []
-
-    @Flag(help: "With --record: replaces a record that was made of another cluster or snapshot, and gives that one up.")
-    var replaceRecord = false
-
-    func validate() throws {
-        guard cluster != nil || !replaceRecord else { throw ValidationError("--replace-record requires --record") }
-        guard cluster != nil || keys.isEmpty else { throw ValidationError("--record-key requires --record") }
-    }
-
-    /// Nil without `--record`. It must come before the first read of the source.
-    func begin(_ source: ClusterRecorder.Source, in federation: FederationOptions) async throws -> ClusterRecorder? {
-        guard let cluster else { return nil }
-        guard source == .live || keys.isEmpty else {
-            throw ValidationError("--record-key is for a live cluster, because nothing writes to a snapshot")
-        }
-        return try await ClusterRecorder(cluster, source: source, options: self, in: federation)
-    }
-}
-
-enum ClusterName {
-    static func parse(_ text: String) throws -> String {
-        do { try KubernetesRecord.check(name: text) } catch { throw ValidationError(error.message) }
-        return text
-    }
-}
-
 /// Turns an inspection into one record for each key. Each key's placement gets only the counts of that key.
 ///
 /// Each record is true by itself, and keys that are no longer found are released last. A run that is interrupted
 /// therefore leaves every key with its old record or its new one.
-struct ClusterRecorder {
-    enum Source { case live, snapshot }
+package struct ClusterRecorder {
+    /// What is inspected.
+    package enum Source { case live, snapshot }
 
     /// What the headers of ciphertexts say. `resource` names no object.
     struct Count {
@@ -76,30 +35,35 @@ struct ClusterRecorder {
     private let cluster: String
     private let source: Source
     private let replacesOthers: Bool
-    private let federation: FederationOptions
+    private let federation: any FederationConnector
     private let survey: ClusterRecordSurvey
     /// The records of this cluster before the inspection.
     private let earlier: [Target: Claviger_V1_ClusterRecord]
     /// The keys that the operator has named, with their primary versions before the inspection.
     private var named: [Target: UInt32] = [:]
 
-    fileprivate init(_ cluster: String, source: Source, options: RecordOptions, in federation: FederationOptions)
-        async throws
-    {
+    /// Reads the earlier records, which must come before the first read of the source.
+    ///
+    /// - Parameters:
+    ///   - keys: those that a live cluster uses, even if no object is under them yet.
+    ///   - replacesOthers: whether a record of another cluster or snapshot with this name is given up.
+    package init(
+        _ cluster: String, source: Source, keys: [String], replacesOthers: Bool, in federation: any FederationConnector
+    ) async throws {
         self.cluster = cluster
         self.source = source
-        replacesOthers = options.replaceRecord
+        self.replacesOthers = replacesOthers
         self.federation = federation
         survey = try await federation.useForClusterRecords { try await ClusterRecordSurvey(by: $0) }
         let records = survey.records(of: cluster)
-        earlier = Dictionary(records.map { (Target(placement: $0.placement, keyID: $0.keyID), $0) }) { first, _ in first
-        }
+        let byTarget = records.map { (Target(placement: $0.placement, keyID: $0.keyID), $0) }
+        earlier = Dictionary(byTarget) { first, _ in first }
         if let other = records.first(where: { $0.live != (source == .live) }) {
             throw CommandFailure(
                 "\(cluster) is recorded as \(other.live ? "a live cluster" : "a snapshot"), whose versions this record "
                     + "would release: choose another name, or run `claviger kubernetes forget \(cluster)` first")
         }
-        for name in options.keys {
+        for name in keys {
             let key = try await federation.use { try await $0.keyDetails(name, confirmed: true).key }
             named[Target(placement: String(key.name.prefix { $0 != "/" }), keyID: key.id)] = key.primaryVersion
         }
