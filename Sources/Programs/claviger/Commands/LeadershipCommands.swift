@@ -1,6 +1,6 @@
 import Administration
 import ArgumentParser
-import ClientAPI
+import TopologyJobs
 
 /// `claviger leadership`
 struct LeadershipCommand: ParsableCommand {
@@ -24,23 +24,9 @@ struct LeadershipCommand: ParsableCommand {
 
         func run() async throws {
             try await federation.change { client in
-                let survey = try await FederationSurvey.take(client)
-                if let to, !survey.federation.nodes.contains(where: { $0.name == to }) {
-                    throw CommandFailure("there is no node '\(to)'")
-                }
-                let number = try number(in: survey)
-                let leader = survey.leader(ofGroup: number)
-                guard !leader.isEmpty else { throw CommandFailure("group \(number) has no known leader") }
-                let transfer = LeadershipTransfer(group: number, leader: leader, successor: to)
+                let transfer = try LeadershipTransfer(of: group, to: to, in: await FederationSurvey.take(client))
                 return try await transfer.carryOut(by: client)
             }
-        }
-
-        private func number(in survey: FederationSurvey) throws -> UInt64 {
-            if let placement = survey.placement(named: group) { return placement.group }
-            if group == "directory" { return FederationSurvey.directoryGroup }
-            if let number = UInt64(group), number > 0 { return number }
-            throw CommandFailure("'\(group)' is neither a placement nor the number of a group")
         }
     }
 }

@@ -1,9 +1,7 @@
 import Administration
 import ArgumentParser
 import ClientAPI
-import NIOCore
-import ProgramSupport
-import Verification
+import TopologyJobs
 
 /// `claviger node`
 struct NodeCommand: ParsableCommand {
@@ -60,46 +58,8 @@ struct NodeCommand: ParsableCommand {
         func run() async throws {
             try await node.change { client in
                 guard keepStores else { return try await client.rejoinNode(node.name, keepingStores: false) }
-                try await checkStores(client)
-                let response = try await client.rejoinNode(node.name, keepingStores: true)
-                try await waitWhileFenced(client)
-                return response
+                return try await NodeReturn(of: node.name).run(by: client)
             }
-        }
-
-        private func checkStores(_ client: FailoverClient) async throws {
-            let federation = try await client.describeFederation()
-            // An older node would ignore the flag, and give an incarnation that only an empty disk can take.
-            guard federation.lineage != 0 else {
-                throw CommandFailure(
-                    "--keep-stores requires feature level 5: run `claviger federation upgrade`. For that, set the "
-                        + "disks of fenced nodes aside and start them with empty ones. Then put those disks back")
-            }
-            guard let fence = await fence(client) else { return }
-            guard NodeFacts.Standing.fenced(fence).mayReturnWithStores else {
-                throw CommandFailure(
-                    "this disk cannot rejoin the federation (\(fence)): start the node with another disk. "
-                        + DiskAdvice.salvageFirst)
-            }
-        }
-
-        /// A node that runs takes the incarnation within seconds, unless it was given to another of its disks.
-        private func waitWhileFenced(_ client: FailoverClient) async throws {
-            let end = ContinuousClock.now + .seconds(30)
-            while await fence(client) != nil {
-                guard .now < end else {
-                    throw CommandFailure(
-                        "node \(node.name) is still fenced after 30 s: keep its disk, and check that it reaches its "
-                            + "peers. If it runs version 0.3 and has had another disk since, run `claviger node rejoin "
-                            + "\(node.name)`, and then this command again")
-                }
-                try await Task.sleep(for: .milliseconds(200))
-            }
-        }
-
-        /// Why the node is fenced; nil if it is not, or does not answer.
-        private func fence(_ client: FailoverClient) async -> String? {
-            try? await client.probeStatus(node: node.name, timeout: .seconds(3)).fence.unlessEmpty
         }
     }
 }
@@ -133,18 +93,13 @@ struct RemovalOptions: ParsableArguments {
 
     func run(successor: String) async throws {
         try await node.federation.reconfigure { client in
-            var scope: Claviger_V1_TopologyScope?
-            func call(dryRun: Bool) async throws -> FederationChange.Answer {
-                let answer = try await client.removeNode(
-                    node.name, successor: successor, dryRun: dryRun, abandoning: change.abandon, scope: scope)
-                if answer.hasScope { scope = answer.scope }
-                return answer
-            }
-            let plan = FederationChange(try await call(dryRun: true))
+            let removal = try await NodeRemoval(
+                of: node.name, successor: successor, abandoning: change.abandon, by: client)
             let output = node.federation.output
-            guard !dryRun else { return try plan.show(on: output) }
-            try await plan.carryOut(within: change.wait, on: output) { try await call(dryRun: false) }
-            if output.format == .table { try Console.say("remove node \(node.name) from the topology file") }
+            guard !dryRun else { return try removal.plan.show(on: output) }
+            let result = try await removal.run(within: change.wait, progress: output.narrate)
+            try result.showOutcome(of: removal.plan, on: output)
+            try output.narrate("remove node \(node.name) from the topology file")
             await client.remainders(afterRemovingNodes: true, abandoning: change.abandon).warn()
         }
     }

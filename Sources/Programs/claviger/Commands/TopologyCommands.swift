@@ -1,10 +1,7 @@
 import Administration
 import ArgumentParser
-import ClientAPI
-import Files
-import NIOCore
 import ProgramSupport
-import Topology
+import TopologyJobs
 
 /// `claviger topology`
 struct TopologyCommand: ParsableCommand {
@@ -22,7 +19,7 @@ struct TopologyCommand: ParsableCommand {
         var refuseRemovals = false
 
         func run() async throws {
-            let file = try topology.read()
+            let file = try TopologyFile(reading: topology.file)
             try await topology.federation.reconfigure { client in
                 let plan = try await file.plan(client).change
                 try plan.show(on: topology.federation.output)
@@ -45,54 +42,16 @@ struct TopologyCommand: ParsableCommand {
         var strict = false
 
         func run() async throws {
-            let file = try topology.read()
+            let file = try TopologyFile(reading: topology.file)
             try await topology.federation.reconfigure { client in
-                let plan = try await file.plan(client, abandoning: change.abandon, isPatient: strict)
-                var scope = plan.scope
-                let before = try await client.describeFederation()
-                let founded = before.placements.filter { $0.group != 0 }.map(\.name)
-                let names = file.topology.placements.map(\.name)
-                var limit: [String]?
-                let result = try await plan.change.carryOut(within: change.wait, on: topology.federation.output) {
-                    limit = try consent.limit(for: plan.change)
-                } call: {
-                    let answer = try await client.advance(
-                        to: file.text, abandoning: change.abandon, within: limit, scope: scope)
-                    if answer.hasScope { scope = answer.scope }
-                    return answer
-                } finally: { result in
-                    try await awaitPlacements(names.filter { !founded.contains($0) }, client)
-                    let policies = InitialPolicies(client: client, topology: file.topology)
-                    try await policies.store()
-                    guard !plan.change.isEmpty else { return }
-                    let stored = try await policies.plan()
-                    let rules = await HeldBackRules(
-                        among: names.filter(founded.contains), by: client, isPatient: strict)
-                    result.notInForce = stored.leftOut + rules.notInForce
-                    result.notChecked = stored.notChecked + rules.notChecked
-                }
-                if !result.diff.isEmpty {
-                    await client.remainders(
-                        afterApplying: file.topology, to: before, diff: result.diff, abandoning: change.abandon
-                    ).warn()
-                }
-                if strict { try Self.requireAll(of: file.path, in: result) }
-            }
-        }
-
-        private static func requireAll(of path: String, in result: FederationChange) throws {
-            let open = result.shortfalls
-            guard !open.isEmpty else { return }
-            let lines = ["\(path) may be in force only in part, so run the command again when this is settled:"] + open
-            throw CommandFailure(lines.joined(separator: "\n  "))
-        }
-
-        /// Returns when new placements work, so that the next command can use them.
-        private func awaitPlacements(_ names: [String], _ client: FailoverClient) async throws {
-            let limit = ContinuousClock.now + .seconds(change.wait)
-            while !names.isEmpty, let waiting = try await FederationSurvey.take(client).unready(names).first {
-                guard .now < limit else { throw CommandFailure("the topology is applied, but not ready: \(waiting)") }
-                try await Task.sleep(for: .milliseconds(100))
+                let output = topology.federation.output
+                let application = try await TopologyApplication(
+                    of: file, abandoning: change.abandon, isPatient: strict, by: client)
+                let result = try await application.run(
+                    within: change.wait, progress: output.narrate, consent: consent.limit)
+                try result.showOutcome(of: application.plan, on: output)
+                await application.remainders(after: result).warn()
+                if strict { try result.requireAll(of: topology.file) }
             }
         }
     }
@@ -104,53 +63,4 @@ struct TopologyOptions: ParsableArguments {
 
     @Argument(help: ArgumentHelp("The topology file.", valueName: "file"))
     var file: String
-
-    /// Finds a mistake in the file before any node sees it, with its place in the file.
-    fileprivate func read() throws -> TopologyFile {
-        let text = try TextFile.read(file, limit: FederationTopology.fileLimit)
-        let topology = try FederationTopology.parse(text, source: file)
-        for warning in topology.warnings { Console.complain("warning: \(warning)") }
-        topology.warnOfTenants()
-        return TopologyFile(path: file, text: text, topology: topology)
-    }
-}
-
-/// A valid topology as it was read.
-private struct TopologyFile {
-    /// What the file would change.
-    struct Plan {
-        var change: FederationChange
-        /// Nodes of 0.2 give none.
-        let scope: Claviger_V1_TopologyScope?
-    }
-
-    /// The fields that the directory does not store.
-    static let uncompared = "listen, listenPorts, metricsPort, httpPort and timing"
-
-    let path: String
-    let text: String
-    let topology: FederationTopology
-
-    /// Asks what the file would change.
-    func plan(_ client: FailoverClient, abandoning: [String] = [], isPatient: Bool = false) async throws -> Plan {
-        let plan: FederationChange.Answer
-        do throws(ClientError) {
-            plan = try await client.applyTopology(text, dryRun: true, repeats: true, abandoning: abandoning)
-        } catch {
-            // This program could read the text, so a node that cannot is older.
-            guard error.reason == ReasonName.topologyUnreadable else { throw error }
-            throw CommandFailure(
-                "\(error)\n\(path) is valid, but the node runs an older release that cannot read it: upgrade all "
-                    + "nodes, then run `claviger federation upgrade`")
-        }
-        let policies = try await InitialPolicies(client: client, topology: topology).plan()
-        var found = Plan(
-            change: FederationChange(plan, file: path, policies: policies), scope: plan.hasScope ? plan.scope : nil)
-        // While there is something to apply, the directory's rules may not be those of the file.
-        guard found.change.isEmpty else { return found }
-        let rules = await HeldBackRules(among: topology.placements.map(\.name), by: client, isPatient: isPatient)
-        found.change.notInForce += rules.notInForce
-        found.change.notChecked += rules.notChecked
-        return found
-    }
 }

@@ -1,5 +1,5 @@
-import Administration
-import ClientAPI
+package import Administration
+package import ClientAPI
 import Compliance
 import KeyModel
 import ProgramSupport
@@ -29,8 +29,9 @@ extension FederationTopology {
 }
 
 extension FailoverClient {
-    /// A node that was abandoned is no longer among those that are asked, so it is named by itself.
-    func remainders(afterRemovingNodes hasRemoved: Bool, abandoning nodes: [String]) async -> [RemainderRow] {
+    /// What may still serve after nodes have left. An abandoned node is no longer among those that are asked, so it is
+    /// named by itself.
+    package func remainders(afterRemovingNodes hasRemoved: Bool, abandoning nodes: [String]) async -> [RemainderRow] {
         await remaindersInFederation(mayHitNode: hasRemoved) + .after(.abandonment(nodes))
     }
 

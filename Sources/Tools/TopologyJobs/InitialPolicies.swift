@@ -1,28 +1,33 @@
 import Administration
 import BackupJobs
-import ClientAPI
+package import ClientAPI
 import ProgramSupport
-import Topology
+package import Topology
 
 /// The policies that a topology gives its placements under `policy`. They are stored where a placement has none yet;
 /// afterwards `claviger policy` changes them.
-struct InitialPolicies {
+package struct InitialPolicies {
     /// The name under which they are stored.
     static let name = PolicyDifference.policyName
 
-    let client: FailoverClient
-    let topology: FederationTopology
+    private let client: FailoverClient
+    private let topology: FederationTopology
+
+    package init(client: FailoverClient, topology: FederationTopology) {
+        self.client = client
+        self.topology = topology
+    }
 
     private var documents: [(placement: String, text: String)] {
         topology.placements.compactMap { placement in placement.policy.map { (placement.name, $0) } }
     }
 
     /// What `store` would do, and what it leaves.
-    struct Plan {
+    package struct Plan {
         /// A line for each placement that gets its policy.
         var lines: [String] = []
         /// A sentence for each placement that has policies already, which differ from the topology's.
-        var notInForce: [String] = []
+        package var notInForce: [String] = []
         /// The placements that have no policy, and so get that of the topology.
         var bare: [String] = []
         /// A sentence for each placement that has not shown its policies.
@@ -32,8 +37,9 @@ struct InitialPolicies {
         var leftOut: [String] { notInForce + bare.map { "placements.\($0).policy: it is not stored" } }
     }
 
-    /// An error becomes a line, too: the topology may be what mends a placement that does not answer this operator.
-    func plan() async throws -> Plan {
+    /// Compares them with the stored ones. An error becomes a line too, because the topology may be what mends a
+    /// placement that does not answer this operator.
+    package func plan() async throws -> Plan {
         let known = documents.isEmpty ? [] : try await client.describeFederation().placements.map(\.name)
         var plan = Plan()
         for (placement, text) in documents {
@@ -57,7 +63,7 @@ struct InitialPolicies {
     }
 
     /// Stores them after the topology was applied. A new placement needs a moment until it takes writes.
-    func store(within time: Duration = .seconds(30)) async throws {
+    package func store(within time: Duration = .seconds(30)) async throws {
         let limit = ContinuousClock.now + time
         for (placement, text) in documents {
             while true {

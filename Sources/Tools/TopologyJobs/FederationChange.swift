@@ -1,46 +1,25 @@
-import Administration
-import ArgumentParser
-import ClientAPI
-import NIOCore
-import ProgramSupport
+package import Administration
+package import ClientAPI
+package import NIOCore
 
-/// How long a change of the federation is waited for, and for whom not.
-struct ChangeOptions: ParsableArguments {
-    @Option(
-        help: ArgumentHelp("How long all steps together may take. (default: 600)", valueName: "seconds"),
-        transform: DurationParser.seconds)
-    var wait = 600
-
-    @Option(
-        help: ArgumentHelp("A node that is permanently lost. It is removed without wiping its keys.", valueName: "node")
-    )
-    var abandon: [String] = []
-
-    func validate() throws {
-        guard (0...86_400).contains(wait) else {
-            throw ValidationError("--wait: \(wait) is not in the range 0 to 86400")
-        }
-    }
-}
-
-/// A change that takes steps: shows them, and asks for the next ones until none is left.
-struct FederationChange: Encodable {
-    typealias Answer = Claviger_V1_ApplyTopologyResponse
+/// A change that takes steps. It describes them, and asks for the next ones until none is left.
+package struct FederationChange: Encodable {
+    package typealias Answer = Claviger_V1_ApplyTopologyResponse
 
     /// One call may need several rounds of consensus between continents.
-    static let attemptTimeout = TimeAmount.seconds(3)
+    package static let attemptTimeout = TimeAmount.seconds(3)
     /// A step that lasts is named again after this time, so that a person can tell a wait from a hang.
     private static let reminderInterval = Duration.seconds(30)
 
     /// The topology; nil for a change without one.
     let file: String?
-    let diff: [String]
-    /// What of it cannot be made so, with the reasons.
+    package let diff: [String]
+    /// The differences that cannot be carried out, with the reasons.
     let obstacles: [String]
     /// In order. Empty where all is done at once.
-    let steps: [String]
-    /// What of it cannot be undone.
-    let removals: [String]
+    package let steps: [String]
+    /// The parts of the change that cannot be undone.
+    package let removals: [String]
     private(set) var applied = false
     /// The steps that are not known to be done, and that nothing waits for.
     private(set) var notDone: [String]
@@ -49,9 +28,11 @@ struct FederationChange: Encodable {
     /// What the file says and a placement has not shown, so that it may be in force or not.
     var notChecked: [String]
     /// Whether no quorum has confirmed the directory from which the node has planned.
-    private(set) var unconfirmed: Bool
+    package private(set) var unconfirmed: Bool
 
-    init(_ plan: Answer, file: String? = nil, policies: InitialPolicies.Plan = .init()) {
+    package init(_ plan: Answer) { self.init(plan, file: nil, policies: .init()) }
+
+    init(_ plan: Answer, file: String?, policies: InitialPolicies.Plan) {
         self.file = file
         diff = plan.diff + policies.lines
         notDone = plan.unawaitedSteps
@@ -71,7 +52,7 @@ struct FederationChange: Encodable {
     }
 
     /// Throws if the change has a removal.
-    func refuseRemovals() throws(CommandFailure) {
+    package func refuseRemovals() throws(CommandFailure) {
         guard !removals.isEmpty else { return }
         throw CommandFailure(
             "nothing was changed: \(file ?? "the topology") would \(removals.joined(separator: ", ")), which cannot be "
@@ -79,7 +60,7 @@ struct FederationChange: Encodable {
     }
 
     /// Whether there is nothing to apply.
-    var isEmpty: Bool { diff.isEmpty && steps.isEmpty }
+    package var isEmpty: Bool { diff.isEmpty && steps.isEmpty }
 
     /// A line for each part of the file that applying it leaves open.
     var shortfalls: [String] { notDone.map(Self.line(ofNotDone:)) + doubts }
@@ -87,7 +68,8 @@ struct FederationChange: Encodable {
     /// Those of the lines that are about no step.
     private var doubts: [String] { notInForce.map { "NOT IN FORCE: \($0)" } + notChecked.map { "NOT CHECKED: \($0)" } }
 
-    private var text: String {
+    /// The plan for people.
+    package var text: String {
         guard !isEmpty else {
             guard let file else { return "nothing is left to do" }
             if shortfalls.isEmpty {
@@ -101,46 +83,37 @@ struct FederationChange: Encodable {
         return (diff + (steps.isEmpty ? [] : ["steps:"] + numbered) + shortfalls).joined(separator: "\n")
     }
 
-    /// Prints the plan, and throws if it cannot be carried out.
-    func show(on output: Output) throws {
-        try output.item(self, text: text)
-        if unconfirmed {
-            Console.complain("warning: the directory has no quorum, so the plan may be outdated: see `claviger doctor`")
-        }
-        try checkObstacles()
-    }
-
-    /// Prints the plan first, so that a person knows what was under way if the change fails; then each step.
+    /// Gives `progress` the plan first, so that a person knows what was under way if the change fails; then each step.
     /// `consent` runs in between, and throws to change nothing. `finally` can add to the result, which is returned.
-    @discardableResult
     func carryOut(
-        within seconds: Int, on output: Output, consent: () throws -> Void, call: () async throws -> Answer,
-        finally: (inout FederationChange) async throws -> Void
+        within seconds: Int, progress: (String) throws -> Void, consent: () throws -> Void = {},
+        call: () async throws -> Answer, finally: (inout FederationChange) async throws -> Void = { _ in }
     ) async throws -> FederationChange {
-        let say = { (line: String) in if output.format == .table { try Console.say(line) } }
-        try say(text)
+        try progress(text)
         try checkObstacles()
         try consent()
         var done = self
-        done.notDone = try await follow(within: .seconds(seconds), call: call, progress: say)
+        done.notDone = try await follow(within: .seconds(seconds), call: call, progress: progress)
         try await finally(&done)
         done.applied = true
         done.unconfirmed = false
-        // The plan and the steps have named the rest.
-        let found = done.doubts.filter { !doubts.contains($0) }
-        if output.format == .json || !isEmpty {
-            try output.item(done, text: (found + ["applied"]).joined(separator: "\n"))
-        }
         return done
     }
 
-    /// As above, for a change that the command names itself.
-    func carryOut(within seconds: Int, on output: Output, call: () async throws -> Answer) async throws {
-        try await carryOut(within: seconds, on: output, consent: {}, call: call, finally: { _ in })
+    /// The lines about what is not in force or not checked, without those that the plan has shown already.
+    package func doubts(beyond plan: FederationChange) -> [String] { doubts.filter { !plan.doubts.contains($0) } }
+
+    /// Throws if the topology in `path` may be in force only in part.
+    package func requireAll(of path: String) throws {
+        let open = shortfalls
+        guard !open.isEmpty else { return }
+        let lines = ["\(path) may be in force only in part, so run the command again when this is settled:"] + open
+        throw CommandFailure(lines.joined(separator: "\n  "))
     }
 
     /// Repeats the call until no step is left to wait for. Returns the steps that are not done all the same.
-    func follow(within time: Duration, call: () async throws -> Answer, progress: (String) throws -> Void) async throws
+    package func follow(within time: Duration, call: () async throws -> Answer, progress: (String) throws -> Void)
+        async throws
         -> [String]
     {
         let began = ContinuousClock.now
@@ -181,7 +154,7 @@ struct FederationChange: Encodable {
     }
 
     /// A line for each of the steps that the answer no longer lists.
-    private static func endings(of steps: [String], in answer: Answer) -> [String] {
+    package static func endings(of steps: [String], in answer: Answer) -> [String] {
         let rest = answer.steps.map { withoutHint($0.text) }
         return steps.map(withoutHint).filter { !rest.contains($0) }.map { step in
             answer.unawaitedSteps.contains(step) ? line(ofNotDone: step) : "done: \(step)"
@@ -189,7 +162,7 @@ struct FederationChange: Encodable {
     }
 
     /// What is said of a step that nothing waits for.
-    static func line(ofNotDone step: String) -> String {
+    package static func line(ofNotDone step: String) -> String {
         "NOT DONE: \(step). It goes on when the node answers: see `claviger doctor`"
     }
 
@@ -205,7 +178,8 @@ struct FederationChange: Encodable {
             .contains(code)
     }
 
-    private func checkObstacles() throws(CommandFailure) {
+    /// Throws if the plan cannot be carried out.
+    package func checkObstacles() throws(CommandFailure) {
         guard !obstacles.isEmpty else { return }
         let many = obstacles.count == 1 ? "one difference" : "\(obstacles.count) differences"
         throw CommandFailure(

@@ -1,18 +1,29 @@
-import Administration
-import ClientAPI
+package import Administration
+package import ClientAPI
 
 /// One hand-over of a group's leadership. The leader answers when it has begun, so the end is watched for.
-struct LeadershipTransfer {
+package struct LeadershipTransfer {
     /// A leader gives a hand-over up after one election timeout. This leaves room for a slow election too.
     private static let patience = Duration.seconds(5)
 
-    let group: UInt64
-    let leader: String
+    package let group: UInt64
+    package let leader: String
     /// Nil lets the leader choose.
-    let successor: String?
+    private let successor: String?
+
+    /// - Parameter name: a placement, `directory`, or the number of a group.
+    package init(of name: String, to successor: String?, in survey: FederationSurvey) throws {
+        if let successor, !survey.federation.nodes.contains(where: { $0.name == successor }) {
+            throw CommandFailure("there is no node '\(successor)'")
+        }
+        group = try Self.number(of: name, in: survey)
+        leader = survey.leader(ofGroup: group)
+        self.successor = successor
+        guard !leader.isEmpty else { throw CommandFailure("group \(group) has no known leader") }
+    }
 
     /// Throws if leadership has not moved in time.
-    func carryOut(by client: FailoverClient) async throws -> Claviger_V1_ChangeResponse {
+    package func carryOut(by client: FailoverClient) async throws -> Claviger_V1_ChangeResponse {
         let formerTerm = try await replica(by: client).term
         var answer = try await client.transferLeadership(group: group, from: leader, to: successor ?? "")
         let deadline = ContinuousClock.now + Self.patience
@@ -33,6 +44,13 @@ struct LeadershipTransfer {
             }
             try await Task.sleep(for: .milliseconds(50))
         }
+    }
+
+    private static func number(of group: String, in survey: FederationSurvey) throws -> UInt64 {
+        if let placement = survey.placement(named: group) { return placement.group }
+        if group == "directory" { return FederationSurvey.directoryGroup }
+        if let number = UInt64(group), number > 0 { return number }
+        throw CommandFailure("'\(group)' is neither a placement nor the number of a group")
     }
 
     /// Only the former leader is asked, so that this works with `--only` too.
