@@ -1,8 +1,7 @@
 import Administration
 import ArgumentParser
-import Files
-import Glibc
 import LocalDeployment
+import LocalJobs
 import ProgramSupport
 import Topology
 
@@ -31,11 +30,11 @@ struct LocalCommand: ParsableCommand {
 
         func run() async throws {
             let federation = try local.federationToStart()
-            try kmip.apply(to: federation, daemon: daemon)
+            try kmip.apply(to: federation, by: daemon.launcher)
             if apply, only.isEmpty {
-                try await LocalApply(federation: federation, daemon: daemon, consent: consent).run()
+                try await LocalApply(federation: federation, daemon: daemon.launcher, consent: consent.limit).run()
             } else {
-                try daemon.start(only, of: federation)
+                try daemon.launcher.start(only, of: federation)
             }
             try local.show(federation)
         }
@@ -49,20 +48,8 @@ struct LocalCommand: ParsableCommand {
         @OptionGroup var options: GlobalOptions
         @OptionGroup var directory: LocalDirectory
 
-        private struct Row: Encodable {
-            let node: String
-            let ending: LocalProcess.Ending
-        }
-
         func run() throws {
-            let layout = try directory.layout()
-            // Taken from the directory, not from a topology: a node that left the topology is stopped, too.
-            let names = layout.nodeNames()
-            guard !names.isEmpty else { throw CommandFailure("\(layout.root): there is no local federation") }
-            let rows = try FileLock.hold(layout.lockPath) {
-                let endings = LocalProcess.stop(names.map { LocalProcess(layout.node($0)) })
-                return zip(names, endings).map { Row(node: $0, ending: $1) }
-            }
+            let rows = try directory.layout().stopAll()
             try Output(options.output).list(
                 rows, [Column("node") { $0.node }, Column("ending") { $0.ending.rawValue }])
         }
@@ -100,13 +87,8 @@ struct LocalCommand: ParsableCommand {
         func run() throws {
             var federation = try local.federation()
             federation.salvage = salvage
-            for node in try federation.nodes(named: names)
-            where !salvage.isEmpty && federation.process(of: node).pid() != nil {
-                throw CommandFailure(
-                    "node \(node.name) is running, and salvages only at its start: run `claviger local kill "
-                        + "\(node.name)` first")
-            }
-            try daemon.start(names, of: federation)
+            try federation.checkSalvage(at: names)
+            try daemon.launcher.start(names, of: federation)
             try local.show(federation, names)
         }
     }
@@ -164,10 +146,7 @@ struct LocalOptions: ParsableArguments {
     /// As `federation`, but a directory without a federation gets the standard topology if there is no other.
     func federationToStart() throws -> LocalFederation {
         let layout = try directory.layout()
-        let isNew = layout.recordedTopologyPath() == nil && layout.nodeNames().isEmpty
-        guard topology == nil, isNew, !TextFile.exists(LocalLayout.checkoutTopologyPath) else {
-            return try federation()
-        }
+        guard topology == nil, layout.needsStandardTopology else { return try federation() }
         let path = try layout.provideStandardTopology()
         Console.complain("the topology is \(path); to change the federation, edit it and run this command again")
         return try LocalFederation(topologyPath: path, layout: layout)
@@ -206,35 +185,5 @@ struct DaemonOptions: ParsableArguments {
         }
     }
 
-    /// Prepares a local federation and starts the nodes named, or all.
-    func start(_ names: [String], of federation: LocalFederation) throws {
-        let nodes = try federation.nodes(named: names)
-        let path = try path()
-        try PrivateFile.makeDirectory(federation.layout.root)
-        try FileLock.hold(federation.layout.lockPath) { () throws(LocatedError) in
-            try federation.prepare()
-            try federation.start(nodes, daemon: path, timeout: .seconds(timeout), progress: Console.progress)
-        }
-    }
-
-    /// Starts those of some prepared nodes that do not run, and does not wait for them.
-    func launch(_ nodes: [FederationTopology.Node], of federation: LocalFederation) throws {
-        let path = LocalLayout.absolute(try path())
-        try FileLock.hold(federation.layout.lockPath) { () throws(LocatedError) in
-            for node in nodes where federation.process(of: node).pid() == nil {
-                Console.progress("\(node.name): started, pid \(try federation.launch(node, daemon: path).pid)")
-            }
-        }
-    }
-
-    /// The named program, or `clavigerd` in the directory of this one.
-    private func path() throws -> String {
-        if let daemon { return daemon }
-        guard let own = realpath("/proc/self/exe", nil) else {
-            throw CommandFailure("claviger cannot determine its own path; specify the path of clavigerd with --daemon")
-        }
-        defer { free(own) }
-        let path = String(cString: own)
-        return path[..<(path.lastIndex(of: "/") ?? path.startIndex)] + "/clavigerd"
-    }
+    var launcher: NodeLauncher { NodeLauncher(daemon: daemon, timeout: timeout) }
 }

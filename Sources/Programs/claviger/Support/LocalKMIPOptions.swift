@@ -1,7 +1,6 @@
-import Addressing
 import ArgumentParser
-import Files
 import LocalDeployment
+import LocalJobs
 import Topology
 
 /// The KMIP ports of a local federation.
@@ -13,19 +12,10 @@ struct LocalKMIPOptions: ParsableArguments {
                 + "for further placements. The ports are remembered until --kmip none.", valueName: "placement=port"))
     var ports: [String] = []
 
-    /// Remembers the ports, and restarts the nodes that run with others, one after the other.
-    func apply(to federation: LocalFederation, daemon: DaemonOptions) throws {
+    func apply(to federation: LocalFederation, by launcher: NodeLauncher) throws {
         guard !ports.isEmpty else { return }
         let wanted = try firstPorts(in: federation.topology)
-        for (position, node) in federation.topology.nodes.enumerated() {
-            let files = federation.layout.node(node.name)
-            let own = wanted.map { "\($0.placement)=\(HostPort(host: node.host, port: $0.port + position))" }
-            guard own != files.kmipPorts else { continue }
-            try files.setKMIPPorts(own)
-            guard federation.process(of: node).pid() != nil else { continue }
-            _ = LocalProcess.stop([federation.process(of: node)])
-            try daemon.start([node.name], of: federation)
-        }
+        try launcher.setKMIPPorts(wanted, of: federation)
     }
 
     private func firstPorts(in topology: FederationTopology) throws -> [(placement: String, port: Int)] {

@@ -2,20 +2,29 @@ import Administration
 import ClientAPI
 import Files
 import Identity
-import LocalDeployment
-import NIOCore
+package import LocalDeployment
 import ProgramSupport
 import Topology
+package import TopologyJobs
 
 /// Makes a local federation what its topology says, and waits until every placement can serve keys.
-struct LocalApply {
-    let federation: LocalFederation
-    let daemon: DaemonOptions
-    let consent: RemovalConsent
+package struct LocalApply {
+    private let federation: LocalFederation
+    private let daemon: NodeLauncher
+    private let consent: (FederationChange) throws -> [String]?
     private var patience: Duration { .seconds(max(60, daemon.timeout)) }
 
+    /// - Parameter consent: throws to change nothing. It returns the only removals that may be made, or nil for any.
+    package init(
+        federation: LocalFederation, daemon: NodeLauncher, consent: @escaping (FederationChange) throws -> [String]?
+    ) {
+        self.federation = federation
+        self.daemon = daemon
+        self.consent = consent
+    }
+
     /// Throws when a part takes longer than `patience`, and says what is missing.
-    func run() async throws {
+    package func run() async throws {
         let topology = federation.topology
         let text = try TextFile.read(federation.topologyPath, limit: FederationTopology.fileLimit)
         let former = try formerFederation()
@@ -25,7 +34,7 @@ struct LocalApply {
             attemptTimeout: FederationChange.attemptTimeout, warnsOfUnconfirmed: false)
         try await client.use { client in
             let change = try await plan(text, client)
-            let limit = try consent.limit(for: change)
+            let limit = try consent(change)
             if let former { try startNewNodes(after: former) }
             try await apply(change, text, within: limit, client)
             if let former { try finish(after: former) }
@@ -71,11 +80,10 @@ struct LocalApply {
                 try daemon.launch([node], of: federation)
                 continue
             }
-            guard
-                (old.host, old.listen, old.listenPorts, old.metricsPort, old.httpPort) != (
-                    node.host, node.listen, node.listenPorts, node.metricsPort, node.httpPort
-                )
-            else { continue }
+            let listensAsBefore =
+                old.host == node.host && old.listen == node.listen && old.listenPorts == node.listenPorts
+                && old.metricsPort == node.metricsPort && old.httpPort == node.httpPort
+            if listensAsBefore { continue }
             _ = LocalProcess.stop([federation.process(of: node)])
             try daemon.start([node.name], of: federation)
         }
