@@ -72,30 +72,38 @@ let package = Package(
                 "Files", "HTTPClient", "RequestSigning", crypto, nio, nioHTTP1, nioPosix, nioSSL,
             ]),
         .target(name: "ProgramSupport", dependencies: ["StrictJSON", "TimeFormats", arguments]),
+        .target(name: "ProtobufWriting"),
         .target(name: "RequestSigning", dependencies: ["Bytes", "TimeFormats", crypto]),
+        .target(name: "Retrying"),
         .target(name: "SQLite", dependencies: ["CSQLite"]),
         .target(name: "StrictJSON", dependencies: ["Bytes"]),
         .target(name: "Telemetry", dependencies: ["TimeFormats", logging]),
+        .target(name: "TextArmor", dependencies: ["Files"]),
         .target(name: "TimeFormats"),
         .target(name: "TraceContext", dependencies: ["Bytes"]),
         .target(
-            name: "Transport", dependencies: ["Addressing", "Files", "TimeFormats", nio, nioPosix, nioSSL, nioTLS]),
+            name: "Transport",
+            dependencies: ["Addressing", "Files", "TextArmor", "TimeFormats", nio, nioPosix, nioSSL, nioTLS]),
         .target(name: "TTLV"),
         .target(
             name: "UnaryGRPC",
             dependencies: [
-                "Addressing", "Bytes", "TraceContext", "Transport", deque, nio, nioHPACK, nioHTTP2, nioPosix, nioSSL,
-                nioTLS,
+                "Addressing", "Bytes", "Retrying", "TraceContext", "Transport", deque, nio, nioHPACK, nioHTTP2,
+                nioPosix, nioSSL, nioTLS,
             ]),
         // The archive, since machines that run programs need not have the library.
         .target(name: "YAMLGuard", dependencies: ["CYAML"], linkerSettings: [.linkedLibrary(":libyaml.a")]),
 
         // MARK: Sources/Federation
 
-        .target(name: "Authority", dependencies: ["Bytes", "Files", "Identity", "Topology", asn1, crypto, x509]),
+        .target(
+            name: "Authority",
+            dependencies: ["Bytes", "Files", "Identity", "TextArmor", "Topology", asn1, crypto, x509]),
         .target(
             name: "Identity",
-            dependencies: ["Bytes", "Files", "Sovereignty", "TimeFormats", "Topology", asn1, crypto, x509]),
+            dependencies: [
+                "Bytes", "Files", "Sovereignty", "TextArmor", "TimeFormats", "Topology", asn1, crypto, x509,
+            ]),
         .target(
             name: "LocalDeployment",
             dependencies: ["Addressing", "Authority", "Bytes", "Files", "Identity", "Sovereignty", "Topology"]),
@@ -112,11 +120,12 @@ let package = Package(
         .target(
             name: "Peering",
             dependencies: [
-                "Addressing", "Raft", "Telemetry", "Transport", "Wire", logging, nio, nioPosix, nioSSL, nioTLS,
+                "Addressing", "Raft", "Retrying", "Telemetry", "Transport", "Wire", logging, nio, nioPosix, nioSSL,
+                nioTLS,
             ]),
         .target(name: "Raft", dependencies: ["Bytes"]),
         .target(name: "Storage", dependencies: ["Bytes", "CPlatform", "CRocksDB", "Raft", "Telemetry", crypto]),
-        .target(name: "Wire", dependencies: ["Raft", protobuf], exclude: ["Protos"]),
+        .target(name: "Wire", dependencies: ["ProtobufWriting", "Raft", protobuf], exclude: ["Protos"]),
 
         // MARK: Sources/Keys
 
@@ -142,13 +151,13 @@ let package = Package(
         .target(name: "DatabasePasswords", dependencies: ["Bytes", "COpenSSL", crypto]),
         .target(name: "DataKeyCaching"),
         .target(name: "KeyCrypto", dependencies: ["Bytes", "COpenSSL", "CPlatform", "Sovereignty", crypto]),
-        .target(name: "KeyFormats", dependencies: ["Bytes", "Files", "KeyCrypto", asn1]),
+        .target(name: "KeyFormats", dependencies: ["Bytes", "Files", "KeyCrypto", "TextArmor", asn1]),
         .target(name: "KeyModel", dependencies: ["Bytes", "Raft", "Sovereignty"]),
         .target(
             name: "KeyReplication",
             dependencies: [
-                "Addressing", "Bytes", "Cluster", "KeyModel", "Peering", "Raft", "Sovereignty", "Storage", crypto,
-                protobuf,
+                "Addressing", "Bytes", "Cluster", "KeyModel", "Peering", "ProtobufWriting", "Raft", "Sovereignty",
+                "Storage", crypto, protobuf,
             ],
             exclude: ["Protos"]),
         .target(name: "PolicyText", dependencies: ["KeyModel", "Sovereignty", "YAMLGuard"]),
@@ -157,8 +166,8 @@ let package = Package(
             name: "Sealing",
             dependencies: [
                 "Addressing", "Bytes", "CPKCS11", "CPlatform", "Files", "HTTPClient", "KeyCrypto", "KeyFormats",
-                "KMIPClient", "RequestSigning", "Sovereignty", "StrictJSON", "TimeFormats", "Transport", "TTLV",
-                "YAMLGuard", asn1, nio, nioHTTP1, nioPosix, nioSSL,
+                "KMIPClient", "RequestSigning", "Sovereignty", "StrictJSON", "TextArmor", "TimeFormats", "Transport",
+                "TTLV", "YAMLGuard", asn1, nio, nioHTTP1, nioPosix, nioSSL,
             ]),
         .target(name: "StreamEncryption", dependencies: ["Bytes", "Files", crypto]),
 
@@ -218,7 +227,8 @@ let package = Package(
             name: "LoginOperations",
             dependencies: [
                 "AccessOperations", "Addressing", "Audit", "Bytes", "Cluster", "KeyCrypto", "KeyFormats", "KeyModel",
-                "KeyReplication", "ServiceCore", "Sovereignty", "StrictJSON", "TimeFormats", "YAMLGuard", crypto, jwt,
+                "KeyReplication", "ServiceCore", "Sovereignty", "StrictJSON", "TextArmor", "TimeFormats", "YAMLGuard",
+                crypto, jwt,
             ]),
         .target(
             name: "MountOperations",
@@ -282,8 +292,8 @@ let package = Package(
         .target(
             name: "ClientAPI",
             dependencies: [
-                "Addressing", "ClientMessages", "Files", "Sovereignty", "StrictJSON", "TraceContext", "Transport",
-                "UnaryGRPC", nio, nioPosix, protobuf,
+                "Addressing", "ClientMessages", "Files", "Retrying", "Sovereignty", "StrictJSON", "TraceContext",
+                "Transport", "UnaryGRPC", nio, nioPosix, protobuf,
             ]),
         .target(name: "ClientSigning", dependencies: ["ClientAPI", asn1, crypto, nio]),
 
@@ -314,10 +324,10 @@ let package = Package(
                 "AccessOperations", "Addressing", "AuditFormats", "AuditOperations", "Backup", "Bytes", "ClientAPI",
                 "Compliance", "ComplianceOperations", "DrillOperations", "EpochOperations", "FederationOperations",
                 "Files", "HistoryMessages", "Identity", "KeyModel", "KeyOperations", "KeyReplication",
-                "LeaseOperations", "LoginOperations", "MetricsPort", "MountOperations", "PolicyText", "Raft",
-                "RecoveryOperations", "RemnantOperations", "SecretOperations", "ServiceCore", "Serving", "Sovereignty",
-                "StrictJSON", "Telemetry", "TransitOperations", "Transport", "UnaryGRPC", "Verification", deque, nio,
-                protobuf,
+                "LeaseOperations", "LoginOperations", "MetricsPort", "MountOperations", "PolicyText", "ProtobufWriting",
+                "Raft", "RecoveryOperations", "RemnantOperations", "SecretOperations", "ServiceCore", "Serving",
+                "Sovereignty", "StrictJSON", "Telemetry", "TransitOperations", "Transport", "UnaryGRPC", "Verification",
+                deque, nio, protobuf,
             ]),
         .target(
             name: "Serving",
@@ -331,7 +341,7 @@ let package = Package(
                 "AccessOperations", "Audit", "Bytes", "HTTPEndpoints", "HTTPFormats", "HTTPServer", "Identity",
                 "KeyCrypto", "KeyModel", "KeyOperations", "KeyReplication", "LeaseOperations", "LoginOperations",
                 "MountOperations", "SecretOperations", "ServiceCore", "Serving", "Sovereignty", "StrictJSON",
-                "TimeFormats", "TransitOperations", "Transport", nio, nioHTTP1,
+                "TextArmor", "TimeFormats", "TransitOperations", "Transport", nio, nioHTTP1,
             ]),
 
         // MARK: Sources/Agents
@@ -360,14 +370,15 @@ let package = Package(
         .target(
             name: "DatabaseServing",
             dependencies: [
-                "Addressing", "ClientAPI", "DatabasePasswords", "Files", "KeyModel", "MetricsPort", "Sovereignty",
-                "StrictJSON", "Telemetry", "TimeFormats", "Transport", "YAMLGuard", logging, nio, nioPosix, protobuf,
+                "Addressing", "ClientAPI", "DatabasePasswords", "Files", "KeyModel", "MetricsPort", "Retrying",
+                "Sovereignty", "StrictJSON", "Telemetry", "TimeFormats", "Transport", "YAMLGuard", logging, nio,
+                nioPosix, protobuf,
             ]),
         .target(
             name: "FailoverProxy",
             dependencies: [
                 "Addressing", "Bytes", "HTTPClient", "HTTPFormats", "HTTPServer", "RequestSigning", "Telemetry",
-                "Transport", logging, nio, nioHTTP1, nioSSL,
+                "Transport", logging, nio, nioHTTP1, nioPosix, nioSSL,
             ]),
         .target(
             name: "KubernetesKMS",
@@ -394,25 +405,33 @@ let package = Package(
         .target(
             name: "Administration",
             dependencies: [
-                "AuditFormats", "Backup", "Bytes", "ClientAPI", "Compliance", "Files", "HistoryMessages", "Identity",
-                "KeyFormats", "KeyModel", "PolicyText", "ProgramSupport", "RecoveryPlanning", "Sovereignty",
-                "TimeFormats", "Topology", "TraceContext", "Verification", "YAMLGuard", arguments, asn1, crypto, nio,
-                x509,
+                "Addressing", "AuditFormats", "Backup", "Bytes", "ClientAPI", "Compliance", "Files", "HistoryMessages",
+                "HTTPClient", "Identity", "KeyCrypto", "KeyFormats", "KeyModel", "PolicyText", "ProgramSupport",
+                "RecoveryPlanning", "SealControl", "Sovereignty", "StreamEncryption", "StrictJSON", "TextArmor",
+                "TimeFormats", "Topology", "TraceContext", "Transport", "UnaryGRPC", "Verification", "YAMLGuard",
+                arguments, asn1, crypto, nio, nioHTTP1, protobuf, x509,
             ]),
         .target(
             name: "AuditExport",
             dependencies: [
                 "Addressing", "Administration", "AuditFormats", "Bytes", "ClientAPI", "Files", "HTTPClient",
-                "KeyCrypto", "ProgramSupport", "Transport", nio, nioHTTP1, nioPosix, nioSSL,
+                "KeyCrypto", "ProgramSupport", "Retrying", "TextArmor", "Transport", nio, nioHTTP1, nioPosix, nioSSL,
             ]),
         .target(
             name: "BackupJobs",
             dependencies: [
                 "Administration", "AuditFormats", "Backup", "Bytes", "ClientAPI", "Files", "HistoryMessages",
-                "KeyCrypto", "KeyModel", "ObjectStorage", "ProgramSupport", "RecoveryPlanning", "Sovereignty",
-                "YAMLGuard", nio, protobuf,
+                "Identity", "KeyCrypto", "KeyFormats", "KeyModel", "ObjectStorage", "ProgramSupport",
+                "RecoveryPlanning", "Sovereignty", "TextArmor", "Topology", "Verification", "YAMLGuard", asn1, nio,
+                protobuf,
             ]),
         .target(name: "CConsoleFiles", exclude: ["Web"]),
+        .target(
+            name: "CertificateJobs",
+            dependencies: [
+                "Addressing", "Administration", "Authority", "ClientAPI", "Compliance", "Enrollment", "Files",
+                "Identity", "KeyModel", "ProgramSupport", "Topology", nio,
+            ]),
         .target(
             name: "ConsoleServer",
             dependencies: [
@@ -422,12 +441,26 @@ let package = Package(
             ]),
         .target(name: "EtcdAPI", dependencies: [protobuf], exclude: ["Protos"]),
         .target(
+            name: "KeyJobs",
+            dependencies: [
+                "Administration", "ClientAPI", "Compliance", "Files", "KeyCrypto", "KeyFormats", "KeyModel",
+                "ProgramSupport", "StreamEncryption", "TextArmor", "TimeFormats", nio,
+            ]),
+        .target(
+            name: "KubernetesKeys",
+            dependencies: [
+                "Administration", "Bytes", "ClientAPI", "KeyModel", "KubernetesKMS", "KubernetesRewrite",
+                "KubernetesStorage", "ProgramSupport",
+            ]),
+        .target(
             name: "KubernetesRewrite",
             dependencies: [
-                "Addressing", "Bytes", "CPlatform", "Files", "HTTPClient", "StrictJSON", "TimeFormats", "Transport",
-                "YAMLGuard", crypto, nio, nioHTTP1, nioPosix, nioSSL,
+                "Addressing", "Bytes", "CPlatform", "Files", "HTTPClient", "StrictJSON", "TextArmor", "TimeFormats",
+                "Transport", "YAMLGuard", crypto, nio, nioHTTP1, nioPosix, nioSSL,
             ]),
-        .target(name: "KubernetesSetup", dependencies: ["Addressing", "Bytes", "Sovereignty", "Topology", crypto]),
+        .target(
+            name: "KubernetesSetup",
+            dependencies: ["Addressing", "Authority", "Bytes", "Files", "Identity", "Sovereignty", "Topology", crypto]),
         .target(
             name: "KubernetesStorage",
             dependencies: [
@@ -436,10 +469,22 @@ let package = Package(
             ],
             exclude: ["Protos"]),
         .target(
+            name: "LocalJobs",
+            dependencies: [
+                "Addressing", "Administration", "ClientAPI", "Files", "Identity", "LocalDeployment", "ProgramSupport",
+                "Topology", "TopologyJobs",
+            ]),
+        .target(
+            name: "TopologyJobs",
+            dependencies: [
+                "Administration", "BackupJobs", "ClientAPI", "Compliance", "Files", "KeyModel", "ProgramSupport",
+                "Topology", "Verification", nio,
+            ]),
+        .target(
             name: "VaultMigration",
             dependencies: [
                 "Addressing", "Bytes", "ClientAPI", "Files", "HTTPClient", "KeyCrypto", "KeyFormats", "KeyModel",
-                "StrictJSON", "TimeFormats", "Transport", nio, nioHTTP1, nioSSL,
+                "Retrying", "StrictJSON", "TextArmor", "TimeFormats", "Transport", nio, nioHTTP1, nioSSL,
             ]),
 
         // MARK: Sources/Programs
@@ -448,13 +493,13 @@ let package = Package(
             name: "claviger",
             dependencies: [
                 "Addressing", "Administration", "AuditExport", "AuditFormats", "Authority", "Backup", "BackupJobs",
-                "Bytes", "CacheSidecar", "ClientAPI", "ClientSigning", "Compliance", "ConsoleServer", "CPlatform",
-                "Enrollment", "FailoverProxy", "Files", "HistoryMessages", "HTTPClient", "HTTPServer", "Identity",
-                "KeyCrypto", "KeyFormats", "KeyModel", "KubernetesKMS", "KubernetesRewrite", "KubernetesSetup",
-                "KubernetesStorage", "LocalDeployment", "ObjectStorage", "PKCS11Daemon", "ProgramSupport",
+                "Bytes", "CacheSidecar", "CertificateJobs", "ClientAPI", "ClientSigning", "Compliance", "ConsoleServer",
+                "CPlatform", "Enrollment", "FailoverProxy", "Files", "HTTPServer", "Identity", "KeyCrypto",
+                "KeyFormats", "KeyJobs", "KeyModel", "KubernetesKeys", "KubernetesRewrite", "KubernetesSetup",
+                "KubernetesStorage", "LocalDeployment", "LocalJobs", "ObjectStorage", "PKCS11Daemon", "ProgramSupport",
                 "RecoveryPlanning", "SealControl", "Signer", "Sovereignty", "StreamEncryption", "StrictJSON",
-                "Telemetry", "TimeFormats", "Topology", "TraceContext", "Transport", "UnaryGRPC", "VaultMigration",
-                "Verification", "YAMLGuard", arguments, asn1, logging, nio, nioHTTP1, nioPosix, protobuf,
+                "Telemetry", "TextArmor", "TimeFormats", "Topology", "TopologyJobs", "TraceContext", "Transport",
+                "VaultMigration", "Verification", "YAMLGuard", arguments, asn1, logging, nio, nioPosix, protobuf,
             ]),
         .executableTarget(
             name: "claviger-database",
@@ -493,6 +538,14 @@ let package = Package(
                 "Topology", "Transport", "UnaryGRPC", nio, nioPosix, nioSSL, protobuf,
             ]),
         .target(name: "InMemoryTables", dependencies: ["KeyModel"]),
+        .target(
+            name: "ServiceHarness",
+            dependencies: [
+                "AccessOperations", "Audit", "Backup", "Cluster", "EpochOperations", "FederationOperations",
+                "InMemoryTables", "KeyCrypto", "KeyModel", "KeyOperations", "KeyReplication", "Peering", "Raft",
+                "RecoveryOperations", "RemnantOperations", "ServiceCore", "Storage", "TestSupport", "Topology", "Wire",
+                logging,
+            ]),
         // Tests, one target per module
         .target(
             name: "TestSupport",
@@ -555,9 +608,9 @@ let package = Package(
                 "KMIPClient", "KubernetesKMS", "KubernetesRewrite", "KubernetesStorage", "LeaseOperations",
                 "LoginOperations", "MountOperations", "NodeEndpoints", "Peering", "PKCS11Daemon", "PolicyText", "Raft",
                 "RequestSigning", "Sealing", "SecretOperations", "ServiceCore", "Serving", "Sovereignty", "Storage",
-                "StreamEncryption", "StrictJSON", "Topology", "TraceContext", "TransitOperations", "Transport", "TTLV",
-                "UnaryGRPC", "VaultAPI", "VaultMigration", "Wire", "YAMLGuard", asn1, nio, nioEmbedded, nioHPACK,
-                nioHTTP1, nioSSL, protobuf,
+                "StreamEncryption", "StrictJSON", "TextArmor", "Topology", "TraceContext", "TransitOperations",
+                "Transport", "TTLV", "UnaryGRPC", "VaultAPI", "VaultMigration", "Wire", "YAMLGuard", asn1, nio,
+                nioEmbedded, nioHPACK, nioHTTP1, nioSSL, protobuf,
             ]),
         .testTarget(
             name: "IntegrationTests",
@@ -588,10 +641,18 @@ let package = Package(
 
         // MARK: Tests/Units
 
+        .testTarget(
+            name: "AccessOperationsTests",
+            dependencies: [
+                "AccessOperations", "Audit", "AuditOperations", "Backup", "Cluster", "Compliance",
+                "ComplianceOperations", "EpochOperations", "FederationOperations", "Identity", "KeyCrypto", "KeyModel",
+                "KeyOperations", "KeyReplication", "PolicyText", "Raft", "RecoveryOperations", "ServiceCore",
+                "ServiceHarness", "TestSupport",
+            ]),
         .testTarget(name: "AddressingTests", dependencies: ["Addressing"]),
         .testTarget(
             name: "AdministrationTests",
-            dependencies: ["Administration", "ClientAPI", "KeyModel", "PolicyText", "Verification"]),
+            dependencies: ["Administration", "ClientAPI", "KeyModel", "PolicyText", "SealControl", "Verification"]),
         .testTarget(
             name: "AdversaryTests",
             dependencies: ["Adversary", "MetricsPort", "NodeEndpoints", "Transport", "UnaryGRPC", nio, nioPosix]),
@@ -600,6 +661,13 @@ let package = Package(
             dependencies: [
                 "Administration", "AuditExport", "AuditFormats", "ClientAPI", "Files", "ProgramSupport", "TestSupport",
                 nioHTTP1,
+            ]),
+        .testTarget(
+            name: "AuditOperationsTests",
+            dependencies: [
+                "AccessOperations", "Audit", "AuditOperations", "Cluster", "Compliance", "ComplianceOperations",
+                "FederationOperations", "Identity", "KeyCrypto", "KeyModel", "KeyReplication", "Raft", "ServiceCore",
+                "ServiceHarness", "SQLite", "TestSupport",
             ]),
         .testTarget(
             name: "AuditTests",
@@ -617,7 +685,7 @@ let package = Package(
             name: "BackupJobsTests",
             dependencies: [
                 "Administration", "Backup", "BackupJobs", "Bytes", "ClientAPI", "HistoryMessages", "KeyCrypto",
-                "KeyModel", "ObjectStorage", "RecoveryPlanning", "TestSupport",
+                "KeyModel", "ObjectStorage", "RecoveryPlanning", "TestSupport", nio,
             ]),
         .testTarget(name: "BackupTests", dependencies: ["Backup", "KeyCrypto", "TestSupport"]),
         .testTarget(name: "BytesTests", dependencies: ["Bytes"]),
@@ -629,6 +697,12 @@ let package = Package(
             ]),
         .testTarget(
             name: "ClusterTests", dependencies: ["Cluster", "Peering", "Raft", "Storage", "TestSupport", "Wire"]),
+        .testTarget(
+            name: "ComplianceOperationsTests",
+            dependencies: [
+                "Compliance", "ComplianceOperations", "FederationOperations", "KeyModel", "KeyOperations",
+                "KeyReplication", "ServiceHarness", "TestSupport",
+            ]),
         .testTarget(
             name: "ComplianceTests",
             dependencies: ["Compliance", "KeyCrypto", "KeyModel", "Sovereignty", "TestSupport", "YAMLGuard"]),
@@ -642,11 +716,25 @@ let package = Package(
         .testTarget(
             name: "DataKeyCachingTests",
             dependencies: ["ClavigerClient", "ClientAPI", "DataKeyCaching", "StreamEncryption", "TestSupport"]),
+        .testTarget(name: "DrillOperationsTests", dependencies: ["DrillOperations", "Raft"]),
+        .testTarget(
+            name: "EpochOperationsTests",
+            dependencies: [
+                "Cluster", "EpochOperations", "FederationOperations", "KeyCrypto", "KeyModel", "KeyOperations",
+                "KeyReplication", "Peering", "Raft", "ServiceCore", "ServiceHarness", "TestSupport",
+            ]),
         .testTarget(
             name: "FederationHarnessTests",
             dependencies: [
                 "Authority", "Chaos", "ClientAPI", "FederationHarness", "Identity", "KeyModel", "KubernetesKMS",
                 "TestSupport", "Topology", "Transport", "UnaryGRPC", nio, nioPosix, protobuf,
+            ]),
+        .testTarget(
+            name: "FederationOperationsTests",
+            dependencies: [
+                "Audit", "Cluster", "EpochOperations", "FederationOperations", "KeyCrypto", "KeyModel", "KeyOperations",
+                "KeyReplication", "Peering", "Raft", "ServiceCore", "ServiceHarness", "Storage", "TestSupport",
+                "Topology", "Wire",
             ]),
         .testTarget(name: "FilesTests", dependencies: ["Files", "TestSupport"]),
         .testTarget(name: "FuzzingTests", dependencies: ["Adversary", "Fuzzing"], exclude: ["Corpus"]),
@@ -659,16 +747,14 @@ let package = Package(
             name: "IdentityTests",
             dependencies: ["Authority", "Files", "Identity", "TestSupport", "Topology", asn1, x509]),
         .testTarget(name: "KeyCryptoTests", dependencies: ["Bytes", "KeyCrypto", "TestSupport", crypto]),
+        .testTarget(name: "KeyJobsTests", dependencies: ["ClientAPI", "KeyJobs"]),
         .testTarget(name: "KeyModelTests", dependencies: ["InMemoryTables", "KeyModel", "Raft", "Sovereignty"]),
         .testTarget(
             name: "KeyOperationsTests",
             dependencies: [
-                "AccessOperations", "Audit", "AuditOperations", "Backup", "Bytes", "Cluster", "Compliance",
-                "ComplianceOperations", "DrillOperations", "EpochOperations", "FederationOperations", "Identity",
-                "InMemoryTables", "KeyCrypto", "KeyModel", "KeyOperations", "KeyReplication", "LeaseOperations",
-                "LoginOperations", "MountOperations", "Peering", "PolicyText", "Raft", "RecoveryOperations",
-                "RemnantOperations", "ServiceCore", "SQLite", "Storage", "TestSupport", "Topology", "TraceContext",
-                "Wire", logging,
+                "AccessOperations", "Audit", "Bytes", "Cluster", "EpochOperations", "FederationOperations", "Identity",
+                "KeyCrypto", "KeyModel", "KeyOperations", "KeyReplication", "Raft", "ServiceCore", "ServiceHarness",
+                "TestSupport",
             ]),
         .testTarget(
             name: "KeyReplicationTests",
@@ -685,8 +771,23 @@ let package = Package(
             exclude: ["interop"]),
         .testTarget(name: "KubernetesRewriteTests", dependencies: ["KubernetesRewrite", "StrictJSON"]),
         .testTarget(
+            name: "LeaseOperationsTests",
+            dependencies: [
+                "AccessOperations", "Audit", "KeyModel", "KeyReplication", "LeaseOperations", "LoginOperations",
+                "MountOperations", "ServiceCore", "ServiceHarness", "TestSupport",
+            ]),
+        .testTarget(
             name: "LocalDeploymentTests",
             dependencies: ["Authority", "Files", "Identity", "LocalDeployment", "TestSupport", "Topology"]),
+        .testTarget(
+            name: "LoginOperationsTests",
+            dependencies: [
+                "AccessOperations", "Audit", "Cluster", "KeyModel", "KeyReplication", "LoginOperations", "ServiceCore",
+                "ServiceHarness", "TestSupport",
+            ]),
+        .testTarget(
+            name: "MountOperationsTests",
+            dependencies: ["KeyModel", "MountOperations", "ServiceCore", "ServiceHarness"]),
         .testTarget(
             name: "NodeEndpointsTests",
             dependencies: [
@@ -708,11 +809,35 @@ let package = Package(
         .testTarget(
             name: "ProgramSupportTests",
             dependencies: ["Backup", "Compliance", "ProgramSupport", "Telemetry", "Topology", arguments]),
+        .testTarget(name: "ProtobufWritingTests", dependencies: ["ProtobufWriting", protobuf]),
         .testTarget(name: "RaftTests", dependencies: ["Raft", "Simulation", "TestSupport"], exclude: ["scenarios"]),
+        .testTarget(
+            name: "RecoveryOperationsTests",
+            dependencies: [
+                "Backup", "FederationOperations", "KeyModel", "KeyReplication", "RecoveryOperations", "ServiceCore",
+                "ServiceHarness",
+            ]),
         .testTarget(name: "RecoveryPlanningTests", dependencies: ["KeyModel", "RecoveryPlanning"]),
+        .testTarget(
+            name: "RemnantOperationsTests",
+            dependencies: [
+                "Backup", "Cluster", "FederationOperations", "KeyCrypto", "KeyModel", "KeyReplication", "Peering",
+                "Raft", "RemnantOperations", "ServiceCore", "ServiceHarness", "TestSupport",
+            ]),
+        .testTarget(name: "RetryingTests", dependencies: ["Retrying"]),
         .testTarget(
             name: "SealingTests",
             dependencies: ["Addressing", "Files", "KeyCrypto", "Sealing", "TestSupport", "YAMLGuard"]),
+        .testTarget(
+            name: "SecretOperationsTests",
+            dependencies: ["KeyModel", "SecretOperations", "ServiceCore", "ServiceHarness", "StrictJSON"]),
+        .testTarget(
+            name: "ServiceCoreTests",
+            dependencies: [
+                "AccessOperations", "Audit", "Cluster", "EpochOperations", "FederationOperations", "KeyCrypto",
+                "KeyModel", "KeyOperations", "KeyReplication", "Raft", "ServiceCore", "ServiceHarness", "TestSupport",
+                "TraceContext",
+            ]),
         .testTarget(
             name: "SimulationTests",
             dependencies: ["Audit", "InMemoryTables", "KeyModel", "Raft", "Simulation", "TestSupport"],
@@ -721,8 +846,15 @@ let package = Package(
         .testTarget(name: "StorageTests", dependencies: ["CPlatform", "Raft", "Storage", "TestSupport"]),
         .testTarget(name: "StreamEncryptionTests", dependencies: ["Bytes", "StreamEncryption", "TestSupport"]),
         .testTarget(name: "TelemetryTests", dependencies: ["Telemetry", logging]),
+        .testTarget(name: "TextArmorTests", dependencies: ["TextArmor"]),
         .testTarget(name: "TimeFormatsTests", dependencies: ["TimeFormats"]),
+        .testTarget(name: "TopologyJobsTests", dependencies: ["Administration", "ClientAPI", "TopologyJobs"]),
         .testTarget(name: "TopologyTests", dependencies: ["Files", "Sovereignty", "TestSupport", "Topology"]),
+        .testTarget(
+            name: "TransitOperationsTests",
+            dependencies: [
+                "KeyModel", "MountOperations", "ServiceCore", "ServiceHarness", "TestSupport", "TransitOperations",
+            ]),
         .testTarget(
             name: "TransportTests",
             dependencies: ["Addressing", "TestSupport", "Transport", nio, nioEmbedded, nioPosix]),
@@ -751,9 +883,9 @@ let package = Package(
 let rooms: KeyValuePairs = [
     "Sources/Support": [
         "Addressing", "Bytes", "CMariaDB", "CPlatform", "CPostgreSQL", "CSQLite", "CTLSChains", "CYAML", "Files",
-        "HTTPClient", "HTTPServer", "KMIPClient", "MetricsPort", "ObjectStorage", "ProgramSupport", "RequestSigning",
-        "SQLite", "StrictJSON", "Telemetry", "TimeFormats", "TraceContext", "Transport", "TTLV", "UnaryGRPC",
-        "YAMLGuard",
+        "HTTPClient", "HTTPServer", "KMIPClient", "MetricsPort", "ObjectStorage", "ProgramSupport", "ProtobufWriting",
+        "RequestSigning", "Retrying", "SQLite", "StrictJSON", "Telemetry", "TextArmor", "TimeFormats", "TraceContext",
+        "Transport", "TTLV", "UnaryGRPC", "YAMLGuard",
     ],
     "Sources/Federation": ["Authority", "Identity", "LocalDeployment", "Sovereignty", "Topology", "Verification"],
     "Sources/Consensus": ["Cluster", "CRocksDB", "Peering", "Raft", "Storage", "Wire"],
@@ -775,11 +907,12 @@ let rooms: KeyValuePairs = [
         "PKCS11Daemon", "Signer",
     ],
     "Sources/Tools": [
-        "Administration", "AuditExport", "BackupJobs", "CConsoleFiles", "ConsoleServer", "EtcdAPI", "KubernetesRewrite",
-        "KubernetesSetup", "KubernetesStorage", "VaultMigration",
+        "Administration", "AuditExport", "BackupJobs", "CConsoleFiles", "CertificateJobs", "ConsoleServer", "EtcdAPI",
+        "KeyJobs", "KubernetesKeys", "KubernetesRewrite", "KubernetesSetup", "KubernetesStorage", "LocalJobs",
+        "TopologyJobs", "VaultMigration",
     ],
     "Sources/Programs": ["claviger", "claviger-database", "claviger-kms-plugin", "clavigerd"],
-    "Tests/Harness": ["EtcdClient", "FederationHarness", "InMemoryTables", "TestSupport"],
+    "Tests/Harness": ["EtcdClient", "FederationHarness", "InMemoryTables", "ServiceHarness", "TestSupport"],
     "Tests/Proof": [
         "Adversary", "CChaos", "CCrashDisk", "CFaultPage", "CFaults", "CFuzzer", "Chaos", "claviger-bench",
         "claviger-chaos", "claviger-demo", "claviger-fuzz", "claviger-sim", "Fuzzing", "IntegrationTests", "Simulation",
@@ -804,21 +937,22 @@ for target in package.targets where target.type != .system {
 }
 
 // Indices, terms and the core's properties are read all over for every message. Other modules can inline what is
-// `package` only with this flag.
+// `package` only with this flag. No second module can have it: both would define the same symbols (Swift 6.3).
 for target in package.targets where target.name == "Raft" {
     target.swiftSettings?.append(.unsafeFlags(["-enable-cmo-everything"]))
 }
 
 // Tests that wait for sockets and processes gain nothing from the optimizer, which takes minutes for them and crashes
-// on some (Swift 6.3).
+// on some (Swift 6.3). The tests of the services wait for their nodes.
 let waiting = [
-    "AdversaryTests", "FederationHarnessTests", "IntegrationTests", "KeyOperationsTests", "KubernetesKMSTests",
-    "LocalDeploymentTests", "NodeEndpointsTests", "ObjectStorageTests", "AuditTests", "BackupTests", "ComplianceTests",
-    "ChaosTests", "ReferenceTests", "PeeringTests", "SealingTests", "UnaryGRPCTests", "TransportTests",
-    "HTTPServerTests", "AWSKMSTests", "VaultAPITests", "ConsoleServerTests", "DatabaseServingTests",
-    "DataKeyCachingTests", "AdministrationTests", "PolicyTextTests", "BackupJobsTests", "AuditExportTests",
+    "AdversaryTests", "FederationHarnessTests", "IntegrationTests", "KubernetesKMSTests", "LocalDeploymentTests",
+    "NodeEndpointsTests", "ObjectStorageTests", "AuditTests", "BackupTests", "ComplianceTests", "ChaosTests",
+    "ReferenceTests", "PeeringTests", "SealingTests", "UnaryGRPCTests", "TransportTests", "HTTPServerTests",
+    "AWSKMSTests", "VaultAPITests", "ConsoleServerTests", "DatabaseServingTests", "DataKeyCachingTests",
+    "AdministrationTests", "PolicyTextTests", "BackupJobsTests", "AuditExportTests", "ServiceCoreTests",
+    "ServiceHarness", "KeyJobsTests", "TopologyJobsTests", "TextArmorTests", "RetryingTests", "ProtobufWritingTests",
 ]
-for target in package.targets where waiting.contains(target.name) {
+for target in package.targets where waiting.contains(target.name) || target.name.hasSuffix("OperationsTests") {
     target.swiftSettings?.append(.unsafeFlags(["-Onone"]))
 }
 

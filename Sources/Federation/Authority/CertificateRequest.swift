@@ -1,6 +1,7 @@
 package import Files
 package import Identity
 import SwiftASN1
+import TextArmor
 package import Topology
 package import X509
 
@@ -14,7 +15,7 @@ package struct CertificateRequest: Sendable {
     package init(pem: String, for identity: SPIFFEID, source: String) throws(LocatedError) {
         let requests = try? CertificateFile.documents(in: pem).map { try CertificateSigningRequest(pemDocument: $0) }
         guard let request = requests?.first, requests?.count == 1 else {
-            throw LocatedError(source, PEMBundle(pem.utf8).explaining("this is not a certificate request in PEM"))
+            throw LocatedError(source, PEMText(pem).explaining("this is not a certificate request in PEM"))
         }
         guard request.publicKey.isValidSignature(request.signature, for: request) else {
             throw LocatedError(source, "the request is not signed by its own key")

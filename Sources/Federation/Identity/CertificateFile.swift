@@ -1,5 +1,6 @@
 package import Files
 package import SwiftASN1
+import TextArmor
 package import X509
 
 /// Certificates and keys in PEM.
@@ -7,32 +8,18 @@ package enum CertificateFile {
     /// The largest file that is read, in bytes.
     package static let limit = 64 * 1024
 
-    /// The parts of a text, whose lines may have any length (RFC 7468, section 2). The parser of SwiftASN1 takes only
-    /// lines of 64 characters.
+    /// The parts of a text. Throws if one is damaged.
     package static func documents(in text: String) throws -> [PEMDocument] {
-        var lines: [Substring] = []
-        var body: Substring?
-        let normalized = String(decoding: PEMBundle(text.utf8).normalized, as: UTF8.self)
-        for line in normalized.split(whereSeparator: \.isNewline) {
-            let isBoundary = line.hasPrefix("-----")
-            guard isBoundary else {
-                body?.append(contentsOf: line.filter { !$0.isWhitespace })
-                continue
-            }
-            while let rest = body, !rest.isEmpty {
-                lines.append(rest.prefix(64))
-                body = rest.dropFirst(64)
-            }
-            lines.append(line[...(line.lastIndex(of: "-") ?? line.startIndex)])
-            body = line.hasPrefix("-----BEGIN") ? "" : nil
+        try PEMText(text).blocks.map { block in
+            guard let bytes = block.bytes else { throw ASN1Error.invalidPEMDocument(reason: "a part is damaged") }
+            return PEMDocument(type: block.label, derBytes: bytes)
         }
-        return try PEMDocument.parseMultiple(pemString: lines.joined(separator: "\n"))
     }
 
     /// Every certificate in a text, at least one.
     package static func all(_ text: String, path: String) throws(LocatedError) -> [Certificate] {
         if let found = certificates(in: text), !found.isEmpty { return found }
-        let problem = PEMBundle(text.utf8).explaining("this is not a certificate in PEM") { part in
+        let problem = PEMText(text).explaining("this is not a certificate in PEM") { part in
             certificates(in: String(decoding: part, as: UTF8.self)) != nil
         }
         throw LocatedError(path, problem)
@@ -70,6 +57,6 @@ package enum CertificateFile {
         for document in (try? documents(in: text)) ?? [] {
             if let key = try? read(document) { return key }
         }
-        throw LocatedError(path, PEMBundle(text.utf8).explaining("this is not \(kind) in PEM"))
+        throw LocatedError(path, PEMText(text).explaining("this is not \(kind) in PEM"))
     }
 }

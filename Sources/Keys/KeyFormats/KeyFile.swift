@@ -1,5 +1,6 @@
 package import Files
 package import KeyCrypto
+import TextArmor
 
 /// A file with one key, in any form that common tools write. A refusal names what the file has instead, and the command
 /// that converts it.
@@ -77,9 +78,9 @@ package struct KeyFile {
             guard error == .unknown else { throw error }
         }
         if bytes.starts(with: [0xFE, 0xED, 0xFE, 0xED]) { throw .javaKeystore }
-        let blocks = PEMBlock.all(in: bytes)
+        let blocks = PEMText(repairing: bytes).blocks
         if !blocks.isEmpty { return try Self.key(among: blocks, isPrivate: isPrivate) }
-        let text = String(decoding: PEMBlock.ascii(of: bytes).drop { $0 <= 0x20 }, as: UTF8.self)
+        let text = String(decoding: PEMText.ascii(of: bytes).drop { $0 <= 0x20 }, as: UTF8.self)
         if text.isEmpty { throw bytes.count <= 4 ? .empty : .unknown }
         if text.hasPrefix("PuTTY-User-Key-File") { throw .putty }
         if text.hasPrefix("---- BEGIN SSH2 PUBLIC KEY") { throw .ssh2PublicKey }
@@ -94,7 +95,7 @@ package struct KeyFile {
             throw beginsAsKey ? .damaged : .unknown
         }
         // A Secret of Kubernetes has a file in PEM as base64.
-        let inner = PEMBlock.all(in: printed.bytes)
+        let inner = PEMText(repairing: printed.bytes).blocks
         return inner.isEmpty ? try KeyInDER.read(printed.bytes) : try Self.key(among: inner, isPrivate: isPrivate)
     }
 

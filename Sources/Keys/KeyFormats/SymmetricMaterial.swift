@@ -1,4 +1,5 @@
 package import Files
+import TextArmor
 
 /// The material of an AES or HMAC key, from a file.
 package struct SymmetricMaterial: Sendable {
@@ -29,7 +30,7 @@ package struct SymmetricMaterial: Sendable {
         switch encoding {
         case .hex: decoded = PrintedBytes.hexadecimal(text)
         case .base64:
-            decoded = PrintedBytes.field(["plaintext", "output"], of: text)?.bytes ?? PrintedBytes.base64(text)
+            decoded = PrintedBytes.field(["plaintext", "output"], of: text)?.bytes ?? Base64.decode(text)
         case .text, .raw:
             let lines = text.split { $0 == "\n" || $0 == "\r\n" || $0 == "\r" }
             decoded = lines.count == 1 ? Array(lines[0].utf8) : nil
@@ -60,7 +61,7 @@ package struct SymmetricMaterial: Sendable {
             finding = "is text that ends in whitespace"
         } else if PrintedBytes.hexadecimal(text) != nil {
             finding = "looks like hexadecimal"
-        } else if text.hasSuffix("="), PrintedBytes.base64(text) != nil {
+        } else if text.hasSuffix("="), Base64.decode(text) != nil {
             finding = "looks like base64"
         } else if isAES {
             finding = "is text"

@@ -247,14 +247,14 @@ import Testing
     }
 
     @Test("The pause of a failed step doubles up to its limit, and a success ends it") func backoff() {
-        var backoff = Backoff()
+        var failures = FailedSteps()
         let start = ContinuousClock.now
         for milliseconds in [500, 1000, 2000, 4000, 8000, 16_000, 30_000, 30_000] {
-            backoff.noteFailure(of: "step", at: start)
-            #expect(backoff.waiting(at: start + .milliseconds(milliseconds - 1)) == ["step"])
-            #expect(backoff.waiting(at: start + .milliseconds(milliseconds)) == [])
+            failures.noteFailure(of: "step", at: start)
+            #expect(failures.waiting(at: start + .milliseconds(milliseconds - 1)) == ["step"])
+            #expect(failures.waiting(at: start + .milliseconds(milliseconds)) == [])
         }
-        backoff.noteSuccess(of: "step")
-        #expect(backoff.waiting(at: start) == [])
+        failures.noteSuccess(of: "step")
+        #expect(failures.waiting(at: start) == [])
     }
 }

@@ -12,8 +12,8 @@ package struct LeaseSteps {
     private let monitor: ServingMonitor
     /// After this time, the rest of a list waits for the next round, so that new accounts do not wait behind it.
     private let timeForList: Duration
-    private var failedLeases = Backoff()
-    private var failedOrphans = Backoff()
+    private var failedLeases = FailedSteps()
+    private var failedOrphans = FailedSteps()
     /// Their accounts may be dropped while sessions are left, so the list of accounts no longer has them.
     private var unfinishedOrphans: Set<String> = []
 
@@ -44,9 +44,9 @@ package struct LeaseSteps {
         // Callers wait for these, so they are confirmed before a removal can wait for a table.
         try await provide(work.filter { $0.step != .remove }, on: session)
         let ended = removals.map { Removal(account: $0.account, retryKey: $0.leaseID) }
-        var backoff = failedLeases
-        defer { failedLeases = backoff }
-        let removed = try remove(ended, as: .remove, on: session, backoff: &backoff)
+        var failures = failedLeases
+        defer { failedLeases = failures }
+        let removed = try remove(ended, as: .remove, on: session, failures: &failures)
         let done = removals.filter { removed.contains($0.account) }
         try await confirm(done.map { Claviger_V1_DatabaseWorkResult($0) }, missingAccounts: [])
     }
@@ -67,11 +67,12 @@ package struct LeaseSteps {
         let started = ContinuousClock.now
         let spared = Set(leases.activeAccounts + leases.changingAccounts + failedOrphans.waiting(at: started))
         let orphans = accounts.filter { !spared.contains($0) }.map { Removal(account: $0, retryKey: $0) }
-        var backoff = failedOrphans
-        defer { failedOrphans = backoff }
-        let removed = try remove(backoff.ordered(orphans, by: \.retryKey), as: .sweep, on: session, backoff: &backoff)
+        var failures = failedOrphans
+        defer { failedOrphans = failures }
+        let removed = try remove(
+            failures.ordered(orphans, by: \.retryKey), as: .sweep, on: session, failures: &failures)
         unfinishedOrphans = unfinishedOrphans.union(orphans.map(\.account)).subtracting(removed)
-        let handled = removed.union(backoff.waiting(at: started))
+        let handled = removed.union(failures.waiting(at: started))
         guard orphans.allSatisfy({ handled.contains($0.account) }) else { return false }
         do throws(DatabaseError) {
             try session.retainControl(of: names)
@@ -177,15 +178,16 @@ package struct LeaseSteps {
     /// Returns the accounts that are gone. All are locked out first, because a drop may wait for a table. An account
     /// whose lockout has failed is dropped all the same, after the others.
     private func remove(
-        _ removals: [Removal], as step: ServingMonitor.Step, on session: any DatabaseSession, backoff: inout Backoff
+        _ removals: [Removal], as step: ServingMonitor.Step, on session: any DatabaseSession,
+        failures: inout FailedSteps
     ) throws(DatabaseError) -> Set<String> {
         var failed: Set<String> = []
-        defer { for key in failed.sorted() { backoff.noteFailure(of: key, at: .now) } }
+        defer { for key in failed.sorted() { failures.noteFailure(of: key, at: .now) } }
         let lockouts = try attempt(removals, as: step, failed: &failed, session.lockOut)
         let dropped = try attempt(lockouts.succeeded + lockouts.failed, as: step, failed: &failed, session.drop)
         for removal in dropped.succeeded {
             failed.remove(removal.retryKey)
-            backoff.noteSuccess(of: removal.retryKey)
+            failures.noteSuccess(of: removal.retryKey)
             monitor.noteSuccess(of: step, account: removal.account)
         }
         return Set(dropped.succeeded.map(\.account))

@@ -1,4 +1,5 @@
 import ClientAPI
+import Retrying
 
 /// Keeps the accounts of one database equal to its leases. Any number of programs may run one, and any may die.
 package actor LeaseWorker {
@@ -45,13 +46,12 @@ package actor LeaseWorker {
 
     /// Runs until its task is cancelled, and waits as long for a database or a federation that does not answer.
     package func run() async {
-        var pause = Self.firstPause
+        var backoff = Backoff(first: Self.firstPause, longest: Self.longestPause)
         while !Task.isCancelled {
             if await runRound() {
-                pause = Self.firstPause
+                backoff.reset()
             } else {
-                try? await Task.sleep(for: pause)
-                pause = min(pause * 2, Self.longestPause)
+                try? await Task.sleep(for: backoff.next())
             }
         }
         session = nil

@@ -1,4 +1,5 @@
 import ClientAPI
+import Retrying
 
 /// Rotates standing passwords. Only the account that the secret does not name gets a new password, so the published
 /// login and the one before it both work between two rotations.
@@ -24,7 +25,8 @@ package actor RotationWorker {
     /// The milliseconds to wait after so many failures in a row. They grow, because each attempt may write a version
     /// of the pending secret.
     package static func pause(afterFailures count: Int) -> Int64 {
-        min(firstRetryInterval << min(count - 1, 16), checkInterval)
+        let backoff = Backoff(first: .milliseconds(firstRetryInterval), longest: .milliseconds(checkInterval))
+        return Int64((backoff.pause(afterFailures: count) / .milliseconds(1)).rounded())
     }
 
     /// Attends to the rotations, one at a time, until its task is cancelled.

@@ -1,4 +1,5 @@
 import NIOCore
+import Retrying
 import TraceContext
 import Transport
 import UnaryGRPC
@@ -33,7 +34,7 @@ final class CallRace {
     private var completion: ((Result<ByteBuffer, ClientError>) -> Void)?
     private var candidates: [NodeLink] = []
     private var next = 0
-    private var round = 0
+    private var backoff = Backoff(first: .milliseconds(40), longest: .milliseconds(640), jitter: .half)
     private var running: [(number: UInt64, link: NodeLink)] = []
     private var attempts: UInt64 = 0
     /// The nodes at which an attempt has failed, and how many probes each had answered at its first failure.
@@ -222,7 +223,7 @@ final class CallRace {
         lastStatus = status
         next = candidates.count
         guard running.isEmpty else { return true }
-        let pause = .milliseconds(Int64(hint)) + backoff()
+        let pause = .milliseconds(Int64(hint)) + TimeAmount(backoff.next())
         // A write that an earlier attempt may have made must end as unknown, not as refused.
         guard .now() + pause < request.deadline || request.isWrite && mayHaveHappened else { return false }
         after(pause) { $0.beginRound() }
@@ -231,13 +232,7 @@ final class CallRace {
 
     private func pauseBeforeNextRound() {
         core.refreshSoon()
-        after(backoff()) { $0.beginRound() }
-    }
-
-    private func backoff() -> TimeAmount {
-        round += 1
-        let longest = Int64(20) << Int64(min(round, 5))
-        return .milliseconds(Int64.random(in: longest / 2...longest))
+        after(TimeAmount(backoff.next())) { $0.beginRound() }
     }
 
     private func expire() { finish(.failure(leftOver)) }

@@ -1,6 +1,7 @@
 import Logging
 import NIOCore
 import Raft
+import Retrying
 import Wire
 
 /// Dialing, and what the delegate sees of a peer. All on the loop.
@@ -15,7 +16,10 @@ extension PeerEngine {
     private func redial(_ link: PeerLink) {
         guard isRunning, link.redial == nil else { return }
         let number = link.address.number
-        link.redial = loop.scheduleTask(in: link.backoff.next()) {
+        // The first attempt after a stable connection has no pause.
+        let pause = TimeAmount(link.backoff.pause)
+        link.backoff.noteFailure()
+        link.redial = loop.scheduleTask(in: pause) {
             guard let link = self.links[number] else { return }
             link.redial = nil
             self.dial(link)

@@ -1,6 +1,7 @@
 import Logging
 import NIOCore
 import Raft
+import Retrying
 import Synchronization
 import Telemetry
 import Transport
@@ -101,7 +102,7 @@ final class PeerEngine: @unchecked Sendable {
         }
         for address in peers where links[address.number] == nil {
             let timing = configuration.timing
-            let backoff = Backoff(first: TimeAmount(timing.firstRetry), last: TimeAmount(timing.lastRetry))
+            let backoff = Backoff(first: timing.firstRetry, longest: timing.lastRetry, jitter: .half)
             let link = PeerLink(address: address, backoff: backoff)
             links[address.number] = link
             if isRunning { dial(link) }

@@ -1,9 +1,10 @@
+import ProtobufWriting
 import Raft
 
 /// Writes a consensus frame straight into a connection's buffer, in the bytes that the generated code gives for its
 /// envelope.
 package struct FrameEncoder {
-    private let fields: EnvelopeFields
+    private let envelope: Envelope
     /// The bytes that `write` stores.
     package let size: Int
 
@@ -23,118 +24,101 @@ package struct FrameEncoder {
         case .nodeHeartbeat(let heartbeat):
             try heartbeat.checkShape()
         }
-        fields = EnvelopeFields(frame: frame, snapshot: snapshot)
-        size = fields.encodedSize
+        let envelope = Envelope(frame: frame, snapshot: snapshot)
+        self.envelope = envelope
+        size = ProtobufWriter.size { envelope.write(to: &$0) }
     }
 
     /// Stores the frame at the start of `buffer`, which must have `size` bytes or more, and returns `size`.
     package func write(to buffer: UnsafeMutableRawBufferPointer) -> Int {
-        var writer = ProtobufWriter(buffer)
-        fields.write(to: &writer)
-        return writer.offset
+        precondition(size <= buffer.count)
+        return ProtobufWriter.write(to: buffer) { envelope.write(to: &$0) }
     }
 }
 
-private struct EnvelopeFields: ProtobufFields {
+private struct Envelope {
     var frame: PeerFrame
     /// A message's snapshot, which is rare and left to the generated code.
     var snapshot: [UInt8]
 
-    func write(to sink: inout some ProtobufSink) {
+    func write(to writer: inout ProtobufWriter) {
         switch frame {
         case .message(let group, let message):
-            sink.message(
-                6, GroupMessageFields(group: group, message: MessageFields(value: message, snapshot: snapshot)))
-        case .beats(let beats, let from, let to): sink.message(7, BeatsFields(from: from, to: to, beats: beats))
-        case .nodeHeartbeat(let heartbeat): sink.message(10, heartbeat)
+            writer.largeMessage(6) { writer in
+                writer.put(1, group.rawValue)
+                writer.largeMessage(2) { message.write(to: &$0, snapshot: snapshot) }
+            }
+        case .beats(let beats, let from, let to):
+            writer.message(7) { writer in
+                writer.put(1, from.rawValue)
+                writer.put(2, to.rawValue)
+                for beat in beats { writer.message(3) { beat.write(to: &$0) } }
+            }
+        case .nodeHeartbeat(let heartbeat):
+            writer.message(10) { heartbeat.write(to: &$0) }
         }
     }
 }
 
-private struct GroupMessageFields: ProtobufFields {
-    var group: GroupID
-    var message: MessageFields
-
-    func write(to sink: inout some ProtobufSink) {
-        sink.varint(1, group.rawValue)
-        sink.message(2, message)
+extension Message {
+    fileprivate func write(to writer: inout ProtobufWriter, snapshot: [UInt8]) {
+        writer.put(1, UInt64(kind.rawValue))
+        writer.put(2, to.rawValue)
+        writer.put(3, from.rawValue)
+        writer.put(4, term.rawValue)
+        writer.put(5, logTerm.rawValue)
+        writer.put(6, index.rawValue)
+        for entry in entries { writer.largeMessage(7) { entry.write(to: &$0) } }
+        writer.put(8, commit.rawValue)
+        writer.put(9, vote.rawValue)
+        writer.put(10, snapshot)
+        writer.put(11, reject)
+        writer.put(12, rejectHint.rawValue)
+        writer.put(13, context)
     }
 }
 
-private struct MessageFields: ProtobufFields {
-    var value: Message
-    var snapshot: [UInt8]
-
-    func write(to sink: inout some ProtobufSink) {
-        sink.varint(1, UInt64(value.kind.rawValue))
-        sink.varint(2, value.to.rawValue)
-        sink.varint(3, value.from.rawValue)
-        sink.varint(4, value.term.rawValue)
-        sink.varint(5, value.logTerm.rawValue)
-        sink.varint(6, value.index.rawValue)
-        for entry in value.entries { sink.message(7, entry) }
-        sink.varint(8, value.commit.rawValue)
-        sink.varint(9, value.vote.rawValue)
-        sink.bytes(10, snapshot)
-        sink.varint(11, value.reject ? 1 : 0)
-        sink.varint(12, value.rejectHint.rawValue)
-        sink.bytes(13, value.context)
+extension LogEntry {
+    fileprivate func write(to writer: inout ProtobufWriter) {
+        writer.put(1, term.rawValue)
+        writer.put(2, index.rawValue)
+        writer.put(3, UInt64(kind.rawValue))
+        writer.put(4, payload)
     }
 }
 
-extension LogEntry: ProtobufFields {
-    func write(to sink: inout some ProtobufSink) {
-        sink.varint(1, term.rawValue)
-        sink.varint(2, index.rawValue)
-        sink.varint(3, UInt64(kind.rawValue))
-        sink.bytes(4, payload)
+extension Heartbeat {
+    fileprivate func write(to writer: inout ProtobufWriter) {
+        writer.put(1, group.rawValue)
+        writer.put(2, term.rawValue)
+        writer.put(3, commit.rawValue)
+        writer.put(4, isResponse)
+        writer.put(5, context)
     }
 }
 
-private struct BeatsFields: ProtobufFields {
-    var from: ReplicaID
-    var to: ReplicaID
-    var beats: [Heartbeat]
-
-    func write(to sink: inout some ProtobufSink) {
-        sink.varint(1, from.rawValue)
-        sink.varint(2, to.rawValue)
-        for beat in beats { sink.message(3, beat) }
+extension NodeHeartbeat {
+    fileprivate func write(to writer: inout ProtobufWriter) {
+        writer.put(1, from.rawValue)
+        writer.put(2, to.rawValue)
+        writer.message(3) { stamp.write(to: &$0) }
+        if let echo { writer.message(4) { echo.write(to: &$0) } }
+        for group in groups { writer.message(5) { group.write(to: &$0) } }
     }
 }
 
-extension Heartbeat: ProtobufFields {
-    func write(to sink: inout some ProtobufSink) {
-        sink.varint(1, group.rawValue)
-        sink.varint(2, term.rawValue)
-        sink.varint(3, commit.rawValue)
-        sink.varint(4, isResponse ? 1 : 0)
-        sink.bytes(5, context)
+extension NodeHeartbeat.Stamp {
+    fileprivate func write(to writer: inout ProtobufWriter) {
+        writer.put(1, fixed: session)
+        writer.put(2, fixed: time)
     }
 }
 
-extension NodeHeartbeat: ProtobufFields {
-    func write(to sink: inout some ProtobufSink) {
-        sink.varint(1, from.rawValue)
-        sink.varint(2, to.rawValue)
-        sink.message(3, stamp)
-        if let echo { sink.message(4, echo) }
-        for group in groups { sink.message(5, group) }
-    }
-}
-
-extension NodeHeartbeat.Stamp: ProtobufFields {
-    func write(to sink: inout some ProtobufSink) {
-        sink.fixed(1, session)
-        sink.fixed(2, time)
-    }
-}
-
-extension NodeHeartbeat.Group: ProtobufFields {
-    func write(to sink: inout some ProtobufSink) {
-        sink.varint(1, group.rawValue)
-        sink.varint(2, term.rawValue)
-        sink.varint(3, leader.rawValue)
-        sink.varint(4, index.rawValue)
+extension NodeHeartbeat.Group {
+    fileprivate func write(to writer: inout ProtobufWriter) {
+        writer.put(1, group.rawValue)
+        writer.put(2, term.rawValue)
+        writer.put(3, leader.rawValue)
+        writer.put(4, index.rawValue)
     }
 }

@@ -1,4 +1,5 @@
 import KeyCrypto
+import TextArmor
 
 /// Reads a JSON Web Key (RFC 7518, RFC 8037), alone or as the only one of a set.
 struct KeyInJSON {
@@ -59,7 +60,7 @@ struct KeyInJSON {
     }
 
     private func bytes(_ name: String) throws(KeyFinding) -> [UInt8] {
-        guard let bytes = members[name]?.text.flatMap(PrintedBytes.base64) else { throw .damaged }
+        guard let bytes = members[name]?.text.flatMap(Base64.decode) else { throw .damaged }
         return bytes
     }
 }

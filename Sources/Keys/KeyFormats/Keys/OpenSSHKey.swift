@@ -1,5 +1,6 @@
 import Bytes
 import KeyCrypto
+import TextArmor
 
 /// Reads the keys of OpenSSH: a sequence of strings, each behind a length of 32 bits.
 struct OpenSSHKey {
@@ -48,7 +49,7 @@ struct OpenSSHKey {
         }
         guard let (_, body) = encoded.first else { return nil }
         guard encoded.count == 1 else { throw .several(encoded.count) }
-        guard let bytes = PrintedBytes.base64(String(body)) else { throw .damaged }
+        guard let bytes = Base64.decode(String(body)) else { throw .damaged }
         var key = OpenSSHKey(bytes)
         let type = try key.text()
         if type == "ssh-rsa" {

@@ -1,6 +1,7 @@
 import Bytes
 import Files
 import FoundationEssentials
+import TextArmor
 
 /// Bytes as programs print them: hexadecimal, base64 of either alphabet, or a field of a command's table or JSON.
 ///
@@ -26,7 +27,9 @@ package struct PrintedBytes: Hashable, Sendable {
         guard let text = try? TextFile.decode(input, source: "", droppingMark: true) else { return nil }
         if let found = field(fields, of: text) { return found }
         let bare = withoutQuotes(text)
-        return (hexadecimal(bare) ?? base64(bare) ?? labelledDigest(bare)).map { PrintedBytes(bytes: $0, version: nil) }
+        return (hexadecimal(bare) ?? Base64.decode(bare) ?? labelledDigest(bare)).map {
+            PrintedBytes(bytes: $0, version: nil)
+        }
     }
 
     /// `jq` prints a string with its quotes.
@@ -49,7 +52,7 @@ package struct PrintedBytes: Hashable, Sendable {
     /// The first of these fields that a command's table or JSON has.
     package static func field(_ names: [String], of text: String) -> PrintedBytes? {
         let values = members(ofJSON: text) ?? rows(ofTable: text)
-        guard let bytes = names.compactMap({ values[$0] }).first.flatMap(base64) else { return nil }
+        guard let bytes = names.compactMap({ values[$0] }).first.flatMap(Base64.decode) else { return nil }
         return PrintedBytes(bytes: bytes, version: (values["version"] ?? values["keyVersion"]).flatMap { UInt32($0) })
     }
 
@@ -58,18 +61,6 @@ package struct PrintedBytes: Hashable, Sendable {
         var digits = text.filter { !$0.isWhitespace && $0 != ":" }
         if digits.hasPrefix("0x") { digits.removeFirst(2) }
         return digits.isEmpty ? nil : Hexadecimal.decode(digits)
-    }
-
-    /// Takes both alphabets of RFC 4648, with or without padding, and passes over white space. Nil for no digits.
-    package static func base64(_ text: String) -> [UInt8]? {
-        let padding = UInt8(ascii: "=")
-        var digits = text.filter { !$0.isWhitespace }.utf8.map { digit in
-            digit == UInt8(ascii: "-") ? UInt8(ascii: "+") : digit == UInt8(ascii: "_") ? UInt8(ascii: "/") : digit
-        }
-        while digits.last == padding { digits.removeLast() }
-        guard !digits.isEmpty, digits.count % 4 != 1, !digits.contains(padding) else { return nil }
-        while !digits.count.isMultiple(of: 4) { digits.append(padding) }
-        return Data(base64Encoded: Data(digits)).map { Array($0) }
     }
 
     private static func members(ofJSON text: String) -> [String: String]? {

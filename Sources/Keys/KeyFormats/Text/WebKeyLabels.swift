@@ -1,3 +1,5 @@
+import TextArmor
+
 /// What a JSON Web Key says of its use, beside the key (RFC 7517, section 4). An import keeps none of it.
 package struct WebKeyLabels: Sendable {
     /// The purpose of an RSA key that `use` or `alg` asks for: `sign` or `encrypt`.
@@ -8,7 +10,7 @@ package struct WebKeyLabels: Sendable {
 
     /// Nil if the file is no JWK, and no set of one.
     init?(_ file: [UInt8]) {
-        let text = String(decoding: PEMBlock.ascii(of: file).drop { $0 <= 0x20 }, as: UTF8.self)
+        let text = String(decoding: PEMText.ascii(of: file).drop { $0 <= 0x20 }, as: UTF8.self)
         guard let object = JSONMember.object(text), let key = (object["keys"]?.objects ?? [object]).first,
             let type = key["kty"]?.text
         else { return nil }

@@ -1,7 +1,7 @@
 import KeyModel
 
-/// Reads protobuf fields in the one form that `FieldWriter` gives them: by number, in the shortest varints, and without
-/// zeros that could be left out. So what it takes needs no second encoding to prove that nothing was dropped.
+/// Reads protobuf fields in the one form that `ProtobufWriter` gives them: by number, in the shortest varints, and
+/// without zeros that could be left out. So what it takes needs no second encoding to prove that nothing was dropped.
 ///
 /// Anything else spoils the reader, as does text that is not ASCII. Reads go on within bounds, and `read` gives nil.
 struct FieldReader {

@@ -1,4 +1,5 @@
 package import KeyModel
+import ProtobufWriting
 
 // The numbers are those of `KeyRow` and its parts in key_model.proto and lifecycle.proto.
 
@@ -14,7 +15,7 @@ extension Key {
             !$0.deliveries.isEmpty || $0.madeAs != nil || $0.cause == .requestBesideSchedule
         }
         guard object == nil, publications.isEmpty, origin == nil, !hasRareFields else { return nil }
-        return caching.isUnused ? FieldWriter.bytes { $0.write(self) } : nil
+        return caching.isUnused ? ProtobufWriter.bytes { $0.write(self) } : nil
     }
 }
 
@@ -142,7 +143,11 @@ extension FieldReader {
     }
 }
 
-extension FieldWriter {
+extension ProtobufWriter {
+    mutating func put(_ field: UInt64, _ id: KeyID) {
+        withUnsafeBytes(of: (id.high.bigEndian, id.low.bigEndian)) { put(field, raw: $0) }
+    }
+
     fileprivate mutating func write(_ key: Key) {
         put(1, key.id)
         put(key.name, from: 2)

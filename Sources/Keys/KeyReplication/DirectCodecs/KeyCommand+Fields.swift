@@ -1,4 +1,5 @@
 package import KeyModel
+import ProtobufWriting
 
 // The numbers are those of `KeyCommandRow` and its parts in key_model.proto.
 
@@ -14,7 +15,7 @@ extension KeyCommand {
 
     package var directBytes: [UInt8]? {
         var isKnown = false
-        let bytes = FieldWriter.bytes { row in
+        let bytes = ProtobufWriter.bytes { row in
             row.message(1) { $0.write(header) }
             isKnown = row.write(body)
         }
@@ -76,7 +77,7 @@ extension FieldReader {
     }
 }
 
-extension FieldWriter {
+extension ProtobufWriter {
     fileprivate mutating func write(_ header: CommandHeader) {
         put(1, header.proposedAt)
         put(2, header.principal)

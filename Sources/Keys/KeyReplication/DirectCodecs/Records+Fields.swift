@@ -1,4 +1,5 @@
 package import KeyModel
+import ProtobufWriting
 
 // The rows that come with each key or each command. The numbers are those of key_model.proto and lifecycle.proto.
 
@@ -20,7 +21,7 @@ extension KeyUsage {
     }
 
     package var directBytes: [UInt8]? {
-        FieldWriter.bytes { row in
+        ProtobufWriter.bytes { row in
             row.put(1, key)
             for caller in callers {
                 row.message(2) {
@@ -59,7 +60,7 @@ extension IdempotencyRecord {
 
     /// As `bytes`, for a caller that has the bytes of what the outcome is about.
     func bytes(subject: [UInt8]) -> [UInt8] {
-        FieldWriter.bytes {
+        ProtobufWriter.bytes {
             $0.put(1, principal)
             $0.put(2, key)
             $0.put(3, requestDigest)
@@ -72,10 +73,10 @@ extension IdempotencyRecord {
 }
 
 extension Counter {
-    package var directBytes: [UInt8]? { FieldWriter.bytes { $0.put(1, value) } }
+    package var directBytes: [UInt8]? { ProtobufWriter.bytes { $0.put(1, value) } }
 }
 
 extension NamedKey {
     /// The bytes of a `Bucket` with this row alone.
-    var bucketBytes: [UInt8] { FieldWriter.bytes { $0.put(1, name, id: id) } }
+    var bucketBytes: [UInt8] { ProtobufWriter.bytes { $0.put(1, name, id: id) } }
 }

@@ -1,4 +1,5 @@
 package import KeyModel
+import ProtobufWriting
 
 // The numbers are those of `ResourceRow` in key_model.proto, and of its parts in resource.proto.
 
@@ -19,7 +20,7 @@ extension Resource {
     }
 
     package var directBytes: [UInt8]? {
-        FieldWriter.bytes { row in
+        ProtobufWriter.bytes { row in
             row.put(1, id)
             row.put(2, generation)
             row.put(3, optional: expiresAt)
@@ -34,11 +35,11 @@ extension Resource {
 // The keys of rows are digests of these two.
 
 extension ResourceID {
-    package var directBytes: [UInt8]? { FieldWriter.bytes { $0.write(self) } }
+    package var directBytes: [UInt8]? { ProtobufWriter.bytes { $0.write(self) } }
 }
 
 extension StoredBody {
-    package var directBytes: [UInt8]? { FieldWriter.bytes { $0.write(self) } }
+    package var directBytes: [UInt8]? { ProtobufWriter.bytes { $0.write(self) } }
 }
 
 extension FieldReader {
@@ -57,7 +58,7 @@ extension FieldReader {
     }
 }
 
-extension FieldWriter {
+extension ProtobufWriter {
     mutating func put(_ field: UInt64, _ id: ResourceID) { message(field) { $0.write(id) } }
     mutating func put(_ field: UInt64, _ body: StoredBody) { message(field) { $0.write(body) } }
 

@@ -1,4 +1,5 @@
 import KeyModel
+import ProtobufWriting
 
 // The numbers are those of `SecretCommandRow` and its parts in secret.proto. Only a write that adds a value and changes
 // nothing else is frequent, so all other commands of secrets are left to the generated code.
@@ -39,7 +40,7 @@ extension FieldReader {
     }
 }
 
-extension FieldWriter {
+extension ProtobufWriter {
     /// False for a command that is left to the generated code.
     mutating func put(_ field: UInt64, secretWrite command: SecretCommand) -> Bool {
         guard case .update(let update) = command.change, update.changesOnlyVersions, let version = update.version,

@@ -1,4 +1,5 @@
 package import KeyModel
+import ProtobufWriting
 
 /// Every write of a placement stores this row.
 extension TrailHead {
@@ -10,7 +11,7 @@ extension TrailHead {
     }
 
     package var directBytes: [UInt8]? {
-        FieldWriter.bytes { writer in
+        ProtobufWriter.bytes { writer in
             writer.put(1, mark)
             writer.put(2, term)
             writer.put(3, first)

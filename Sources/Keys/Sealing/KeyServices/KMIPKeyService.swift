@@ -4,6 +4,7 @@ import KeyCrypto
 import NIOCore
 import NIOPosix
 import TTLV
+import TextArmor
 import Transport
 
 /// A KMIP server, by AES-GCM in version 1.4. A KMIP key has no versions, so a wrap never has to be replaced.

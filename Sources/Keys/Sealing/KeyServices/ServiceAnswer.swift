@@ -1,9 +1,9 @@
 import FoundationEssentials
 import Glibc
 import HTTPClient
-import KeyFormats
 import NIOHTTP1
 import StrictJSON
+import TextArmor
 
 /// The answer of a key service or of an issuer of credentials. Its text may quote the request, so errors show only its
 /// code.
@@ -31,7 +31,7 @@ struct ServiceAnswer {
 
     /// The bytes of a field in base64 of either alphabet.
     func bytes(_ field: JSON?, named name: String) throws(SealError) -> [UInt8] {
-        guard let bytes = field?.text.flatMap(PrintedBytes.base64) else { throw lacks(name) }
+        guard let bytes = field?.text.flatMap(Base64.decode) else { throw lacks(name) }
         return bytes
     }
 

@@ -2,6 +2,7 @@ import Bytes
 import Files
 import KeyCrypto
 import KeyFormats
+import TextArmor
 
 /// A public key whose private half is kept away from the node. It opens only when a person brings that.
 struct EscrowProvider: SealProvider {
@@ -33,7 +34,7 @@ struct EscrowProvider: SealProvider {
     private func publicKey() throws(SealError) -> any PublicKey {
         let text = try SealError.catching { try TextFile.read(path, limit: 64 << 10, droppingMark: true) }
         // A private key beside it would be within the node's reach.
-        guard PEMBlock.all(in: Array(text.utf8)).map(\.label).allSatisfy({ !$0.hasSuffix("PRIVATE KEY") }),
+        guard PEMText(repairing: Array(text.utf8)).blocks.map(\.label).allSatisfy({ !$0.hasSuffix("PRIVATE KEY") }),
             let der = try? KeyFile(Array(text.utf8), path: path).publicKey().der,
             let key = try? KeyType.publicKey(parsing: der)
         else { throw SealError(.refused, "\(path) must contain one public key in PEM, and nothing else") }

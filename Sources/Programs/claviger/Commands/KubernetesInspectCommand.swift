@@ -5,6 +5,7 @@ import CPlatform
 import KubernetesKeys
 import KubernetesStorage
 import ProgramSupport
+import TextArmor
 import Transport
 
 extension KubernetesCommand {

@@ -5,6 +5,7 @@ import FoundationEssentials
 import KeyModel
 package import KeyOperations
 import NIOCore
+import ProtobufWriting
 package import ServiceCore
 package import Serving
 package import UnaryGRPC

@@ -2,6 +2,7 @@ import ClientAPI
 import KeyModel
 import KeyOperations
 import NIOCore
+import ProtobufWriting
 import ServiceCore
 import Serving
 import Synchronization
@@ -56,11 +57,11 @@ final class KeyBatches: Sendable {
             for result in results {
                 writer.message(1) {
                     $0.item(result.map(\.value))
-                    $0.flag(3, result.failure?.reason == .differentKeyExists)
+                    $0.put(3, result.failure?.reason == .differentKeyExists)
                 }
             }
             let last = results.compactMap { try? $0.get().token }.max { $0.index < $1.index }
-            writer.bytes(2, last?.encoded ?? [])
+            writer.put(2, last?.encoded ?? [])
         }
     }
 

@@ -1,6 +1,6 @@
-import FoundationEssentials
 import KeyModel
 import StrictJSON
+import TextArmor
 import TransitOperations
 
 /// A key in the form that Vault answers.
@@ -46,9 +46,7 @@ extension TransitKey {
         case .ed25519: return Array(der.suffix(32)).base64
         case .mlDSA65: return Array(der.suffix(1952)).base64
         case .mlDSA87: return Array(der.suffix(2592)).base64
-        default:
-            let lines = Data(der).base64EncodedString(options: [.lineLength64Characters, .endLineWithLineFeed])
-            return "-----BEGIN PUBLIC KEY-----\n\(lines)\n-----END PUBLIC KEY-----\n"
+        default: return PEMBlock.text(label: "PUBLIC KEY", bytes: der)
         }
     }
 

@@ -1,7 +1,7 @@
 import FoundationEssentials
 import JWTKit
-import KeyFormats
 import StrictJSON
+import TextArmor
 
 /// Why a text is no key of an issuer. It never quotes the text, which may be a private key.
 package struct IssuerKeyError: Error, CustomStringConvertible {
@@ -68,7 +68,7 @@ package struct IssuerKey: Sendable {
 
     /// All keys of a text in PEM.
     static func all(inPEM text: String, algorithm: Algorithm?) throws(IssuerKeyError) -> [IssuerKey] {
-        let blocks = PEMBlock.all(in: Array(text.utf8))
+        let blocks = PEMText(repairing: Array(text.utf8)).blocks
         guard !blocks.isEmpty else {
             throw IssuerKeyError("expected a key that begins with -----BEGIN PUBLIC KEY-----")
         }
@@ -78,9 +78,7 @@ package struct IssuerKey: Sendable {
                 throw IssuerKeyError("this is a certificate; `openssl x509 -pubkey -noout` prints its key")
             }
             guard let bytes = block.bytes else { throw IssuerKeyError("the PEM is incomplete or is not base64") }
-            let digits = Data(bytes).base64EncodedString(options: [.lineLength64Characters, .endLineWithLineFeed])
-            let lines = digits.split(separator: "\n").joined(separator: "\n")
-            let pem = "-----BEGIN \(block.label)-----\n\(lines)\n-----END \(block.label)-----"
+            let pem = PEMBlock.text(label: block.label, bytes: bytes)
             return try IssuerKey(material(ofPEM: pem), id: nil, algorithm: algorithm)
         }
     }

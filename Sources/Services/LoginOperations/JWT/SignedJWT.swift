@@ -1,6 +1,6 @@
-import KeyFormats
 import Sovereignty
 import StrictJSON
+import TextArmor
 
 /// A JWT in its compact form, which nobody has verified yet.
 package struct SignedJWT: Sendable {
@@ -78,7 +78,7 @@ package struct SignedJWT: Sendable {
         let isBase64URL = part.allSatisfy {
             NameRules.isLowercaseOrDigit($0) || NameRules.isCapital($0) || "-_".utf8.contains($0)
         }
-        return isBase64URL ? PrintedBytes.base64(String(decoding: part, as: UTF8.self)) : nil
+        return isBase64URL ? Base64.decode(String(decoding: part, as: UTF8.self)) : nil
     }
 }
 

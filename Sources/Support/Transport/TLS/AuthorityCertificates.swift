@@ -1,5 +1,5 @@
-import Files
 import NIOSSL
+import TextArmor
 
 /// Reads the certificates of another trust domain's authorities, for programs without an X.509 parser of their own.
 package enum AuthorityCertificates {
@@ -7,7 +7,7 @@ package enum AuthorityCertificates {
     package static func all(inPEM text: String) throws(TransportError) -> [[UInt8]] {
         if let all = try? NIOSSLCertificate.all(inPEM: Array(text.utf8)).map({ try $0.toDERBytes() }) { return all }
         let problem = "this is not a certificate in PEM"
-        throw TransportError(PEMBundle(text.utf8).explaining(problem, isCertificate: NIOSSLCertificate.isReadable))
+        throw TransportError(PEMText(text).explaining(problem, isCertificate: NIOSSLCertificate.isReadable))
     }
 
     /// Whether the bytes are exactly one certificate in DER.

@@ -1,27 +1,12 @@
-package import Files
 import NIOSSL
+package import TextArmor
 
-/// A PEM text, with the name that errors give it.
-package struct PEMText: Hashable, Sendable {
-    let name: String
-    let text: String
-
-    package init(_ text: String, name: String) {
-        self.text = text
-        self.name = name
-    }
-
-    package init(file: String) throws(LocatedError) {
-        self.init(try TextFile.read(file, limit: 4 << 20), name: file)
-    }
-
-    fileprivate func parsed<Content>(
-        as kind: String, _ parse: ([UInt8]) throws -> Content
-    ) throws(TransportError) -> Content {
-        let bundle = PEMBundle(text.utf8)
-        guard let content = try? parse(bundle.normalized) else {
+extension PEMText {
+    /// What `parse` makes of the text. The error names the text, and its first damaged line.
+    func parsed<Content>(as kind: String, _ parse: ([UInt8]) throws -> Content) throws(TransportError) -> Content {
+        guard let content = try? parse(normalized) else {
             let problem = "\(name): this is not \(kind) in PEM"
-            throw TransportError(bundle.explaining(problem, isCertificate: NIOSSLCertificate.isReadable))
+            throw TransportError(explaining(problem, isCertificate: NIOSSLCertificate.isReadable))
         }
         return content
     }

@@ -3,6 +3,7 @@ import FoundationEssentials
 import Glibc
 import NIOCore
 package import NIOSSL
+import TextArmor
 
 /// The certificate chain and key that this process presents, and the authorities that it trusts.
 package struct TLSCredentials: Sendable {
@@ -52,16 +53,12 @@ package struct TLSCredentials: Sendable {
         guard access(path, R_OK) == 0 else {
             throw TransportError("\(path): cannot be read: \(SystemError.phrase(for: errno))")
         }
-        let problem = "\(path): this is not \(kind) in PEM"
-        guard let bytes = try? Array(Data(contentsOf: URL(filePath: path))) else { throw TransportError(problem) }
+        guard let bytes = try? Array(Data(contentsOf: URL(filePath: path))) else {
+            throw TransportError("\(path): this is not \(kind) in PEM")
+        }
         // Decoding may fail, because comments between certificates can have any encoding.
         let text = try? TextFile.decode(bytes, source: path)
-        let bundle = PEMBundle(text.map { Array($0.utf8) } ?? bytes)
-        do {
-            return try parse(bundle.normalized)
-        } catch {
-            throw TransportError(bundle.explaining(problem, isCertificate: NIOSSLCertificate.isReadable))
-        }
+        return try PEMText(text.map { Array($0.utf8) } ?? bytes, name: path).parsed(as: kind, parse)
     }
 
     /// Reads the authorities of a PEM file. An error names the file and its problem.

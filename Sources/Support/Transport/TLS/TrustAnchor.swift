@@ -1,5 +1,5 @@
-import FoundationEssentials
 import NIOSSL
+import TextArmor
 
 /// Makes a certificate trusted regardless of its issuer (RFC 5280, section 6.1.1). Many operators receive only the
 /// intermediate authority that issues their certificates, and not the root above it.
@@ -17,10 +17,7 @@ enum TrustAnchor {
     static func bytes(of certificate: NIOSSLCertificate) throws -> [UInt8] { try certificate.toDERBytes() + uses }
 
     static func make(_ certificate: NIOSSLCertificate) throws -> NIOSSLCertificate {
-        let data = Data(try bytes(of: certificate))
-        let text = data.base64EncodedString(options: [.lineLength64Characters, .endLineWithLineFeed])
-            .split(separator: "\n").joined(separator: "\n")
-        let pem = "-----BEGIN TRUSTED CERTIFICATE-----\n\(text)\n-----END TRUSTED CERTIFICATE-----\n"
+        let pem = PEMBlock.text(label: "TRUSTED CERTIFICATE", bytes: try bytes(of: certificate))
         return try NIOSSLCertificate.fromPEMBytes(Array(pem.utf8)).first ?? certificate
     }
 }

@@ -4,6 +4,7 @@ package import NIOCore
 import NIOHTTP2
 import NIOPosix
 import NIOSSL
+import Retrying
 import Synchronization
 package import TraceContext
 package import Transport
@@ -33,7 +34,7 @@ package final class UnaryClient: @unchecked Sendable {
     private var draining: [ObjectIdentifier: ClientConnection] = [:]
     private var queue: Deque<OutgoingCall> = []
     private var open: [UInt64: OutgoingCall] = [:]
-    private var backoff: TimeAmount
+    private var backoff: Backoff
     /// Grows while the server accepts connections and is late with its handshake, as a busy one is.
     private var connectTime: TimeAmount
     /// Why there is no connection, since the last one could not be made. On the loop.
@@ -50,7 +51,9 @@ package final class UnaryClient: @unchecked Sendable {
         self.target = target
         self.configuration = configuration
         self.eventLoop = eventLoop
-        self.backoff = configuration.initialBackoff
+        self.backoff = Backoff(
+            first: Duration(configuration.initialBackoff), longest: Duration(configuration.maximumBackoff),
+            jitter: .full)
         self.connectTime = configuration.connectTimeout
         switch target {
         case .tls(_, _, let credentials, _): identity = try ClientIdentity(credentials)
@@ -320,11 +323,10 @@ package final class UnaryClient: @unchecked Sendable {
         }
         if let connection {
             link = .ready(connection)
-            backoff = configuration.initialBackoff
+            backoff.reset()
             return drainQueue()
         }
-        let wait = TimeAmount.nanoseconds(Int64.random(in: 0...max(0, backoff.nanoseconds)))
-        backoff = min(configuration.maximumBackoff, backoff * 2)
+        let wait = TimeAmount(backoff.next())
         link = .failed(until: .now() + wait)
         if !configuration.waitsForReady {
             let waiting = queue

@@ -1,5 +1,6 @@
 import Files
 package import KeyFormats
+import TextArmor
 
 /// Keys from a file or from standard input.
 extension Input {
@@ -14,7 +15,9 @@ extension Input {
         do {
             return try KeyFile(bytes, path: path).publicKey()
         } catch {
-            let isPrivate = PEMBlock.all(in: bytes).contains { $0.label.hasSuffix(KeyLabel.privateKey.rawValue) }
+            let isPrivate = PEMText(repairing: bytes).blocks.contains {
+                $0.label.hasSuffix(KeyLabel.privateKey.rawValue)
+            }
             guard isPrivate, TextFile.exists("\(path).pub") else { throw error }
             throw LocatedError(path, "this is a private key: specify the public key instead, such as \(path).pub")
         }

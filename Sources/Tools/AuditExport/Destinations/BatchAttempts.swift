@@ -1,3 +1,5 @@
+import Retrying
+
 /// Decides how the delivery of one batch goes on after a collector has refused it.
 package struct BatchAttempts {
     /// What to do next.
@@ -37,7 +39,7 @@ package struct BatchAttempts {
     package mutating func step(
         after remedy: CollectorRefusal.Remedy, bytes: Int, records: Int, firstPause: Duration
     ) -> Step {
-        var pause = firstPause * (1 << failures)
+        var pause = Backoff(first: firstPause, longest: firstPause * 8).pause(afterFailures: failures + 1)
         switch remedy {
         case .none: return .giveUp
         case .smallerBatch:

@@ -2,6 +2,7 @@ import Files
 import NIOCore
 import NIOPosix
 import NIOSSL
+import TextArmor
 import Transport
 
 /// The files for TLS with a collector. They are read for each connection, so a renewed certificate needs no restart.
@@ -34,10 +35,10 @@ package struct CollectorTLS {
     }
 
     private static func read<Content>(_ path: String, _ parse: ([UInt8]) throws -> Content) throws -> Content {
-        let bundle = PEMBundle(try TextFile.read(path, limit: 4 << 20).utf8)
-        guard let content = try? parse(bundle.normalized) else {
+        let text = try PEMText(file: path)
+        guard let content = try? parse(text.normalized) else {
             let problem = "is not a valid PEM file of the expected type"
-            throw LocatedError(path, bundle.explaining(problem, isCertificate: NIOSSLCertificate.isReadable))
+            throw LocatedError(path, text.explaining(problem, isCertificate: NIOSSLCertificate.isReadable))
         }
         return content
     }

@@ -3,6 +3,7 @@ package import AuditFormats
 import Files
 import Glibc
 import ProgramSupport
+import Retrying
 
 /// Standard output.
 package struct ConsoleDestination: AuditDestination {
@@ -32,7 +33,7 @@ package struct ConsoleDestination: AuditDestination {
 
     /// Waits without a limit, as a write to a full pipe does. `request` asks the kernel for the unread bytes.
     private func waitForReader(counting request: UInt) async throws {
-        var pause = Duration.milliseconds(1)
+        var backoff = Backoff(first: .milliseconds(1), longest: .milliseconds(100))
         while true {
             var state = pollfd(fd: STDOUT_FILENO, events: 0, revents: 0)
             let isReaderGone = poll(&state, 1, 0) > 0
@@ -45,8 +46,7 @@ package struct ConsoleDestination: AuditDestination {
                     "the program that reads standard output exited before it had read all records; they do not count "
                         + "as delivered")
             }
-            try await Task.sleep(for: pause)
-            pause = min(pause * 2, .milliseconds(100))
+            try await Task.sleep(for: backoff.next())
         }
     }
 

@@ -4,6 +4,7 @@ import Files
 import HTTPClient
 import NIOHTTP1
 import NIOSSL
+import Retrying
 
 /// A collector that gets batches of lines by POST. A batch counts when the collector has answered it with a receipt.
 package final class HTTPSDestination: AuditDestination {
@@ -110,10 +111,9 @@ package final class HTTPSDestination: AuditDestination {
     /// With indexer acknowledgement, Splunk's first answer says only that the batch was well-formed.
     private func waitUntilIndexed(_ number: UInt64, at path: String, over connections: HTTPConnections) async throws {
         let deadline = ContinuousClock.now + Self.indexingPatience
-        var pause = Duration.milliseconds(50)
+        var backoff = Backoff(first: .milliseconds(50), longest: .seconds(5))
         while ContinuousClock.now < deadline {
-            try await Task.sleep(for: pause)
-            pause = min(pause * 2, .seconds(5))
+            try await Task.sleep(for: backoff.next())
             do {
                 let answer = try await call(path, body: Array(#"{"acks":[\#(number)]}"#.utf8), over: connections)
                 guard let acknowledged = answer?.acknowledged else {

@@ -4,6 +4,7 @@ import Glibc
 import NIOCore
 import NIOPosix
 import NIOSSL
+import Retrying
 import Synchronization
 
 /// One connection to a syslog collector, which notes when and how the collector ends it.
@@ -78,7 +79,7 @@ final class SyslogConnection {
     private func wait(
         until deadline: ContinuousClock.Instant, for condition: (ConnectionObserver.Events) -> Bool
     ) async throws -> ConnectionObserver.Events {
-        var pause = Duration.milliseconds(1)
+        var backoff = Backoff(first: .milliseconds(1), longest: .milliseconds(20))
         while true {
             let events = observer.events
             if let failure = events.failure {
@@ -87,8 +88,7 @@ final class SyslogConnection {
                 throw isReset ? Self.closedEarly : failure
             }
             if condition(events) || ContinuousClock.now >= deadline { return events }
-            try await Task.sleep(for: pause)
-            pause = min(pause * 2, .milliseconds(20))
+            try await Task.sleep(for: backoff.next())
         }
     }
 }

@@ -3,6 +3,7 @@ import Backup
 package import KeyCrypto
 import KeyFormats
 import SwiftASN1
+import TextArmor
 
 /// Reads a custodian's key from a file in PEM or DER.
 extension CustodianKey {
@@ -54,7 +55,7 @@ extension CustodianKey {
     private static func der(at path: String) throws -> [UInt8] {
         let bytes = try Input.read(path, limit: 64 * 1024)
         if bytes.first == 0x30, (try? DER.parse(bytes)) != nil { return bytes }
-        let blocks = PEMBlock.all(in: bytes)
+        let blocks = PEMText(repairing: bytes).blocks
         let privateKeys = blocks.filter { $0.label.hasSuffix(Input.KeyLabel.privateKey.rawValue) }
         let publicKeys = blocks.filter { $0.label == Input.KeyLabel.publicKey.rawValue }
         let keys = privateKeys.isEmpty ? publicKeys : privateKeys

@@ -3,6 +3,7 @@ package import ClientAPI
 import Glibc
 import KeyFormats
 import ProgramSupport
+import TextArmor
 import TimeFormats
 
 /// An X.509 certificate that is to be stored with a version of a key.
@@ -13,7 +14,7 @@ package struct KeyCertificateFile {
     /// Reads PEM or DER. Of a chain, the first certificate counts.
     package init(_ file: String) throws {
         let bytes = try Input.read(file)
-        let der = PEMBlock.all(in: bytes).first { $0.label == "CERTIFICATE" }?.bytes ?? bytes
+        let der = PEMText(repairing: bytes).blocks.first { $0.label == "CERTIFICATE" }?.bytes ?? bytes
         // A private key that is given by mistake must not travel.
         guard let fields = CertificateFields(der: der) else {
             throw CommandFailure(

@@ -5,6 +5,7 @@ import NIOHTTP1
 import NIOPosix
 import NIOSSL
 import StrictJSON
+import TextArmor
 import Transport
 import YAMLGuard
 

@@ -4,6 +4,7 @@ import Crypto
 import Files
 import FoundationEssentials
 import HTTPClient
+import TextArmor
 import Transport
 
 /// Where an API server, or a load balancer in front of several, is reached.

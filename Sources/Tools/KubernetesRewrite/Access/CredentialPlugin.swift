@@ -3,6 +3,7 @@ import Files
 import FoundationEssentials
 import Glibc
 import StrictJSON
+import TextArmor
 import Transport
 import YAMLGuard
 

@@ -1,5 +1,6 @@
 import Files
 import FoundationEssentials
+import TextArmor
 import Transport
 package import YAMLGuard
 

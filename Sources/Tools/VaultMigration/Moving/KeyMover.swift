@@ -2,6 +2,7 @@ import ClientAPI
 import FoundationEssentials
 import KeyCrypto
 import KeyModel
+import Retrying
 
 /// Moves the keys of one transit mount.
 struct KeyMover: ItemMover {
@@ -134,15 +135,14 @@ struct KeyMover: ItemMover {
     /// its newest version is not in use.
     private func settled(_ name: String) async throws -> Claviger_V1_DescribeTransitKeyResponse {
         let deadline = ContinuousClock.now + Self.activationPatience
-        var pause = Duration.milliseconds(50)
+        var backoff = Backoff(first: .milliseconds(50), longest: .seconds(2))
         while true {
             let here = try await migration.client.describeTransitKey(transitName(name))
             guard Self.hasPendingImport(here.key) else { return here }
             guard ContinuousClock.now < deadline else {
                 throw Problem(.pending, "its newest version has arrived, and waits for a holder that does not answer")
             }
-            try await Task.sleep(for: pause)
-            pause = min(pause * 2, .seconds(2))
+            try await Task.sleep(for: backoff.next())
         }
     }
 

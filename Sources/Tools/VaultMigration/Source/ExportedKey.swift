@@ -1,6 +1,7 @@
 import KeyCrypto
 import KeyFormats
 import StrictJSON
+import TextArmor
 
 /// The versions that the source exports of one key. Only the version in use is decoded, because locked memory is small.
 struct ExportedKey: Sendable, Redacted {
@@ -62,7 +63,7 @@ struct ExportedKey: Sendable, Redacted {
         let key: PrivateKeyInfo?
         switch type {
         case .ed25519, .postQuantum:
-            guard var bytes = PrintedBytes.base64(text) else { return nil }
+            guard var bytes = Base64.decode(text) else { return nil }
             defer { bytes.wipe() }
             key = PrivateKeyInfo(raw: bytes, of: type)
         default:
@@ -72,7 +73,7 @@ struct ExportedKey: Sendable, Redacted {
     }
 
     private static func secret(base64 text: String) -> SharedSecret? {
-        guard var bytes = PrintedBytes.base64(text) else { return nil }
+        guard var bytes = Base64.decode(text) else { return nil }
         defer { bytes.wipe() }
         return try? SharedSecret(copying: bytes)
     }

@@ -1,6 +1,7 @@
 import Foundation
 import KeyCrypto
 import KeyFormats
+import TextArmor
 
 /// Keys as people bring them. What is read must be read again, unchanged, in the form that nodes store.
 enum KeyFormatDecoders {
@@ -42,7 +43,7 @@ enum KeyFormatDecoders {
                 if encoding == nil, material?.bytes != input { throw FuzzFinding("a secret was decoded unasked") }
             }
             guard let printed = PrintedBytes.decode(input, fields: ["ciphertext"]) else { return .refused }
-            guard PrintedBytes.base64(Data(printed.bytes).base64EncodedString()) == printed.bytes else {
+            guard Base64.decode(Data(printed.bytes).base64EncodedString()) == printed.bytes else {
                 throw FuzzFinding("other bytes come back from base64")
             }
             return .accepted

@@ -1,7 +1,9 @@
+import Retrying
+
 /// Remembers the steps that have failed, so that they neither run at once again nor keep other steps waiting.
-package struct Backoff: Sendable {
+package struct FailedSteps: Sendable {
     private struct Failure {
-        var pause: Duration
+        var backoff: Backoff
         var retryAt: ContinuousClock.Instant
     }
 
@@ -17,9 +19,11 @@ package struct Backoff: Sendable {
     package mutating func noteFailure(
         of step: String, at now: ContinuousClock.Instant, longest: Duration = .seconds(30)
     ) {
-        let pause = failures[step].map { min($0.pause * 2, longest) } ?? Self.firstPause
+        var backoff = failures[step]?.backoff ?? Backoff(first: Self.firstPause, longest: longest)
+        backoff.longest = longest
+        let pause = backoff.next()
         failures = failures.filter { now - $0.value.retryAt < Self.retention }
-        failures[step] = Failure(pause: pause, retryAt: now + pause)
+        failures[step] = Failure(backoff: backoff, retryAt: now + pause)
     }
 
     /// The next failure has the shortest pause again.
