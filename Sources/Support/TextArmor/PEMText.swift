@@ -19,7 +19,7 @@ package struct PEMText: Hashable, Sendable {
         var isHeader: Bool { bytes.starts(with: "Proc-Type:".utf8) || bytes.starts(with: "DEK-Info:".utf8) }
         var isBase64: Bool { bytes.allSatisfy { base64Digits.contains($0) || isBlank($0) } }
 
-        /// A BEGIN or END line, without a comment that follows its dashes.
+        /// A BEGIN line, without a comment that follows its dashes.
         var boundary: String {
             let lastDash = bytes.lastIndex(of: UInt8(ascii: "-")) ?? bytes.startIndex
             return String(decoding: bytes[...lastDash], as: UTF8.self)
@@ -32,13 +32,14 @@ package struct PEMText: Hashable, Sendable {
         /// Nil if the text ends, or another part begins, before an END line.
         let end: Line?
 
-        /// Nil if the BEGIN line has no label.
+        /// Nil if the BEGIN line is malformed. OpenSSL passes over such a part, too.
         var block: PEMBlock? {
             let boundary = begin.boundary
-            guard boundary.hasPrefix("-----BEGIN ") else { return nil }
+            let hasTwoRunsOfDashes = boundary.utf8.ranges(of: "-----".utf8).count == 2
+            guard boundary.hasPrefix("-----BEGIN "), boundary.hasSuffix("-----"), hasTwoRunsOfDashes else { return nil }
             let label = String(boundary.dropFirst("-----BEGIN ".count).dropLast("-----".count))
             let digits = body.map(\.text).joined().filter { !$0.isWhitespace }
-            let isWhole = end?.boundary == "-----END \(label)-----" && !digits.isEmpty
+            let isWhole = end?.bytes.starts(with: "-----END \(label)-----".utf8) == true && !digits.isEmpty
             let bytes = isWhole ? Data(base64Encoded: digits) : nil
             let isEncrypted = digits.uppercased().utf8.firstRange(of: "4,ENCRYPTED".utf8) != nil
             return PEMBlock(label: label, bytes: bytes.map { Array($0) }, isEncrypted: isEncrypted)

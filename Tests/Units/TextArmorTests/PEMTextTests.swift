@@ -82,6 +82,11 @@ struct PEMTextTests {
         #expect(PEMText(repairing: Array(text.utf8)).blocks.map(\.bytes) == [nil, [1, 2, 3]])
     }
 
+    @Test(arguments: [" # root-ca", "-", "subject=CN=my-ca", "\n-----BEGIN KEY----\nAAAA\n-----END KEY-----"])
+    func `what follows an END line does not spoil the text`(rest: String) {
+        #expect(PEMText("-----BEGIN KEY-----\nAQID\n-----END KEY-----" + rest).blocks.map(\.bytes) == [[1, 2, 3]])
+    }
+
     @Test func `a part with OpenSSL's headers is known to be encrypted`() {
         let text = "-----BEGIN KEY-----\nProc-Type: 4,ENCRYPTED\nDEK-Info: AES,00\n\nAAAA\n-----END KEY-----"
         #expect(PEMText(repairing: Array(text.utf8)).blocks.map(\.isEncrypted) == [true])
