@@ -144,6 +144,11 @@ struct RuleTests {
     { #expect(lines(WordRules.tuples, text).count == count) }
 
     @Test(
+        "A task-local function is found",
+        arguments: [("@TaskLocal static var f: (@Sendable () -> Void)?", 1), ("@TaskLocal static var f: Observer?", 0)])
+    func taskLocals(text: String, count: Int) { #expect(lines(WordRules.taskLocals, text).count == count) }
+
+    @Test(
         "Several assignments in one statement are found",
         arguments: [
             ("(a, b) = (x, y)", 1), (".with { ($0.a, $0.b) = (f(x), y) }", 1), ("let (a, b) = (", 1),

@@ -102,6 +102,8 @@ struct TreeTests {
         judge(Repository.written.flatMap(WordRules.tuples))
     }
 
+    @Test("has no task-local function") func taskLocals() { judge(Repository.written.flatMap(WordRules.taskLocals)) }
+
     @Test("has one assignment a line") func assignments() { judge(Repository.written.flatMap(WordRules.assignments)) }
 
     @Test("has no leftover notes") func leftovers() { judge(Repository.written.flatMap(WordRules.leftovers)) }

@@ -27,7 +27,7 @@ package final class FailoverClient: Sendable {
     /// Follows the calls that are made while it is set, of any client.
     @TaskLocal package static var trace: CallTrace?
     /// While it is set, it hears of each page of a list from which policies may hide entries.
-    @TaskLocal package static var onPartialList: (@Sendable () -> Void)?
+    @TaskLocal package static var partialListObserver: PartialListObserver?
 
     package init(
         _ configuration: ClientConfiguration, defaultTimeout: TimeAmount = .seconds(10),
@@ -130,7 +130,9 @@ package final class FailoverClient: Sendable {
         guard let response = try? Response(serializedBytes: Array(reply.readableBytesView)) else {
             throw ClientError(.internalError, "the reply cannot be decoded")
         }
-        if let notify = Self.onPartialList, (response as? any FilteredList)?.partial == true { notify() }
+        if let observer = Self.partialListObserver, (response as? any FilteredList)?.partial == true {
+            observer.notify()
+        }
         return response
     }
 

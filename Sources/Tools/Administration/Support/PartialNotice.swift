@@ -10,7 +10,8 @@ package enum PartialNotice {
 
     /// Makes the calls of a list, and gives the notice if a node marks one of its pages as partial.
     package static func accompany<List>(about subject: String, _ list: () async throws -> List) async rethrows -> List {
-        try await FailoverClient.$onPartialList.withValue({ give(about: subject) }, operation: list)
+        let observer = PartialListObserver { give(about: subject) }
+        return try await FailoverClient.$partialListObserver.withValue(observer, operation: list)
     }
 
     /// The entries on which a command's warnings rest. A failure does not fail the command, but gives a notice, so
@@ -19,9 +20,9 @@ package enum PartialNotice {
         -> [Entry]
     {
         let partial = "only the \(subject) of \(scope) that policies let you see were checked"
+        let observer = PartialListObserver { Invocation.notify(partial, once: true) }
         do {
-            return try await FailoverClient.$onPartialList.withValue(
-                { Invocation.notify(partial, once: true) }, operation: list)
+            return try await FailoverClient.$partialListObserver.withValue(observer, operation: list)
         } catch {
             Invocation.notify("the \(subject) of \(scope) were not checked: \(error)")
             return []

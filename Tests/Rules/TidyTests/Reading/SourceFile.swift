@@ -41,7 +41,7 @@ struct SourceFile: Sendable {
 /// The rules by name, as the table of exceptions uses them.
 enum Rule: String, Sendable, CaseIterable {
     case imports, calls, unsafety, purity, order, leftovers, fileSize, functionSize, lineLength, summary, typeName
-    case access, output, tuples, flags, reasons, messages, assignments
+    case access, output, tuples, taskLocals, flags, reasons, messages, assignments
 }
 
 struct Finding: Hashable, Sendable, CustomStringConvertible {

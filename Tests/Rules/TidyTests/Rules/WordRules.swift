@@ -18,6 +18,14 @@ enum WordRules {
         }.map { file.finding(.calls, at: $0, $1) }
     }
 
+    /// With optimization, Swift 6.3 can bind a task-local function by a type that the runtime does not know, and the
+    /// program then crashes.
+    static func taskLocals(_ file: SourceFile) -> [Finding] {
+        each(file) { _, line in
+            line.has("TaskLocal") && line.has("->") ? "put the function into a struct, and make that task-local" : nil
+        }.map { file.finding(.taskLocals, at: $0, $1) }
+    }
+
     /// With optimization, Swift 6.3 writes the first elements of a task's tuple before the task suspends, and they are
     /// then corrupted (swiftlang/swift#91911).
     static func tuples(_ file: SourceFile) -> [Finding] {
