@@ -4,6 +4,7 @@ import json
 import re
 from collections import Counter, defaultdict
 from typing import Any
+from uuid import UUID
 
 from recorded_calls import audit, volatile
 from recorded_calls.audit import Record
@@ -13,6 +14,11 @@ from recorded_calls.site import MESSAGE
 from recorded_calls.volatile import VARIES
 
 _HEXADECIMAL = re.compile(r"\b(?:[0-9a-f]{2}){8,}\b")
+_KEY_ID_IN_ARN = re.compile(r"(?<=:key/)[0-9a-f-]{36}\b")
+_ACCESS_KEY_ID = re.compile(r"\bCLVK[A-Z2-7]{16}\b")
+_LONG_NUMBER = re.compile(r"\b\d{13,19}\b")
+# The generations of resources are times in microseconds.
+_UNITS_IN_MILLISECOND = {"time": 1, "time in microseconds": 1000, "time in nanoseconds": 1_000_000}
 _TOKEN_LENGTH = 17
 _YEAR = 365 * DAY
 
@@ -101,10 +107,17 @@ class Normalizer:
             return [self._plain(item) for item in value]
         if isinstance(value, dict):
             return {key: VARIES if key in volatile.MASKED_MEMBERS else self._plain(item) for key, item in value.items()}
-        # No number but a time in milliseconds comes near the present.
-        if isinstance(value, int) and abs(value - self._now) < 10 * _YEAR:
-            return f"<time {round((value - self._now) / DAY):+} days>"
+        if isinstance(value, int):
+            return self._time(value) or value
         return value
+
+    def _time(self, number: int) -> str | None:
+        """No number but a time comes near the present."""
+        for name, units in _UNITS_IN_MILLISECOND.items():
+            distance = number // units - self._now
+            if abs(distance) < 10 * _YEAR:
+                return f"<{name} {round(distance / DAY):+} days>"
+        return None
 
     def _placeholder(self, value: bytes) -> str:
         if not any(value):
@@ -120,6 +133,9 @@ class Normalizer:
             text = text.replace(endpoint, f"<endpoint of {node}>")
         for pattern, replacement in volatile.MASKED_TEXTS:
             text = pattern.sub(replacement, text)
+        text = _LONG_NUMBER.sub(lambda found: self._time(int(found[0])) or found[0], text)
+        text = _KEY_ID_IN_ARN.sub(lambda found: self._placeholder(UUID(found[0]).bytes), text)
+        text = _ACCESS_KEY_ID.sub(lambda found: self._placeholder(found[0].encode()), text)
         return _HEXADECIMAL.sub(lambda found: self._placeholder(bytes.fromhex(found[0])), text)
 
     # Audit records

@@ -71,6 +71,11 @@ class Scene:
             return None
         return self.site.recorder.play(f"setup for {self.name}", Call(method, fields, node=self.fault.node)).reply
 
+    def renew_shares(self) -> None:
+        """A receipt names the custodians only if its version was made at most a minute after their latest shares."""
+        if self.home == "eu":
+            self.prepare("BeginBackup", placement=self.home, **self.site.backup_places())
+
     def manifest(self) -> bytes:
         """Returns the manifest of the backup, with the placement of this call and a matching checksum."""
         body, code, _ = self.site.manifest.splitlines(keepends=True)

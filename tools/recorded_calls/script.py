@@ -4,7 +4,7 @@ import time
 from pathlib import Path
 
 from local_federation import Federation, Programs, RunError
-from recorded_calls import disasters, partnership, stories, sweeps
+from recorded_calls import disasters, divergence, partnership, stories, sweeps
 from recorded_calls.comparison import FORMAT, Recording, unserved_methods
 from recorded_calls.normalization import Normalizer
 from recorded_calls.recorder import Recorder
@@ -26,6 +26,7 @@ _PARTS = (
     stories.turnover,
     stories.pruning,
     stories.hard_drill,
+    divergence.remnants,
     disasters.total_loss,
     disasters.node_removal,
     disasters.lost_majority,

@@ -145,7 +145,7 @@ class Site:
                 )
 
     def trust_foreign_authority(self) -> None:
-        """`claviger local up` gives the nodes only the federation's own authority."""
+        """`claviger local up` and `claviger local start` give the nodes only the federation's own authority."""
         for node in self.recorder.running:
             folder = self.federation.directory / "nodes" / node
             self.federation.claviger("ca", "trust", "--identity", str(folder / "identity"), "--add", "us-ca/ca.pem")
@@ -203,6 +203,9 @@ class Site:
         self.custodians = [{"principal": one.principal, "public_key": one.public_key} for one in settings.custodians]
         self.location = settings.destinations[0].location.rstrip("/")
         self.check_value = settings.escrows[0].check_value
+
+    def backup_places(self) -> Fields:
+        return {"location": f"{self.location}/backups", "shares_location": f"{self.location}/shares"}
 
     def only_leader(self) -> list[str]:
         """Returns the options that send a command to the leader and to no other node."""

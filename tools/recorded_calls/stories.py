@@ -10,7 +10,7 @@ from recorded_calls import faults
 from recorded_calls.api import Fields
 from recorded_calls.callers import TENANT, Caller
 from recorded_calls.cryptography_of_callers import vote
-from recorded_calls.recorder import OUTSIDER, Call, Recorder, milliseconds
+from recorded_calls.recorder import LEADER, OUTSIDER, Call, Recorder, milliseconds
 from recorded_calls.samples.sample import DAY, DOCUMENT, YEAR_2999
 from recorded_calls.site import CONTEXT, MESSAGE, PLACEMENTS, Site, State
 from recorded_calls.sweeps import sweep
@@ -18,12 +18,13 @@ from recorded_calls.sweeps import sweep
 _OTHER_CALLERS = (faults.NO_RIGHTS, faults.OWN_TENANT, faults.FOREIGN_AUTHORITY, faults.AT_OUTSIDER)
 
 
-def play_as_all(recorder: Recorder, label: str, method: str, request: Fields) -> Call:
+def play_as_all(recorder: Recorder, label: str, method: str, request: Fields, *, node: str = LEADER) -> Call:
     """Plays a request as callers with fewer rights, and then as the operator, whose call it returns."""
     for fault in _OTHER_CALLERS:
         if fault.node in recorder.running:
-            recorder.play(f"{label}, {fault.name}", Call(method, request, caller=fault.caller, node=fault.node))
-    return recorder.play(label, Call(method, request))
+            called = node if fault.node == LEADER else fault.node
+            recorder.play(f"{label}, {fault.name}", Call(method, request, caller=fault.caller, node=called))
+    return recorder.play(label, Call(method, request, node=node))
 
 
 def second_forms(site: Site) -> None:
@@ -148,10 +149,14 @@ def hard_drill(site: Site) -> None:
 def backups(site: Site) -> None:
     """Makes a backup, and uses the first one for a drill and for the restore of a key."""
     recorder = site.recorder
-    places = {"location": f"{site.location}/backups", "shares_location": f"{site.location}/shares"}
-    backup = recorder.require("whole backup", Call("BeginBackup", {"placement": "eu", **places}))
-    for number in range(len(json.loads(backup.manifest.splitlines()[0])["chunks"]) + 1):
-        play_as_all(recorder, f"chunk {number}", "ReadChunk", {"session": backup.session, "number": number})
+    backup = recorder.require("whole backup", Call("BeginBackup", {"placement": "eu", **site.backup_places()}))
+    count = len(json.loads(backup.manifest.splitlines()[0])["chunks"])
+    play_as_all(recorder, "chunk 0", "ReadChunk", {"session": backup.session})
+    # The random IDs of resources decide where chunks end, and so how many there are.
+    with recorder.uncounted():
+        for number in range(1, count):
+            recorder.send(Call("ReadChunk", {"session": backup.session, "number": number}))
+    play_as_all(recorder, "beyond the last chunk", "ReadChunk", {"session": backup.session, "number": count})
     play_as_all(recorder, "whole backup", "FinishBackup", {"session": backup.session})
 
     report = {"placement": "eu", "present_shares": [site.check_value]}

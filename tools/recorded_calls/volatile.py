@@ -1,7 +1,7 @@
 """Lists what differs between two runs of the same programs, besides times and random bytes.
 
 Nodes write log entries and audit records by their own timers. So every position in a log varies, and with it the size
-of everything that contains a position.
+of everything that contains a position. Elections vary too, and with them the marks of terms and their number.
 """
 
 import re
@@ -9,13 +9,18 @@ import re
 VARIES = "<varies>"
 
 # These fields of replies are left out, because even whether they are set varies.
-DROPPED_FIELDS = {"Group.freshness_milliseconds", "Replica.match", "Placement.leader", "Node.health"}
+DROPPED_FIELDS = {
+    *("Group.freshness_milliseconds", "Replica.match", "Placement.leader", "Node.health"),
+    # It follows the turnovers that destructions start, and is zero until the first one ends.
+    "HeldEpoch.wiped_through",
+}
 
 # Of these fields of replies, a recording keeps only that they are set.
 MASKED_FIELDS = {
     *("Group.leader", "Group.term", "Group.commit", "Group.applied", "Group.last_term", "Group.last_index"),
     *("RestoreState.attempt", "RestoreState.term", "RestoreState.index"),
     *("RecoverResponse.Survivor.last_term", "RecoverResponse.Survivor.last_index", "RecoverResponse.Survivor.commit"),
+    *("Trail.root", "Trail.marks", "TrailPlace.mark", "TrailPlace.number", "TrailPlace.index", "History.branches"),
     *("ReadAuditResponse.next", "ReadAuditResponse.last", "PruneAuditResponse.last"),
     *("AuditHeadsResponse.Head.statement", "AuditHeadsResponse.Head.signature"),
     *("ChunkResponse.chunk", "ReadReportResponse.size"),
@@ -58,7 +63,10 @@ MASKED_TEXTS = [
         (r"[\d.]+ \w+ of [\d.]+ \w+ are free", f"{VARIES} are free"),
         (r"may be open, \d+ are", f"may be open, {VARIES} are"),
         (r"\d+ (s|min) ago", f"{VARIES} ago"),
-        (r"\b(try again in|at index|from entry|nonce:|peerPort:|apiPort:|metricsPort:) \d+", rf"\1 {VARIES}"),
+        (r"the backup has \d+ chunks", f"the backup has {VARIES} chunks"),
+        # The place of a write in an audit record. The separator tells the directory from a placement.
+        (r"\b[0-9a-f]{32}([:/])[0-9a-f]{32}\.\d+\.\d+", r"<root>\1<place>"),
+        (r"\b(try again in|retry in|at index|from entry|nonce:|peerPort:|apiPort:|metricsPort:) \d+", rf"\1 {VARIES}"),
         (r"\b(records|records from) \d+ to \d+", rf"\1 {VARIES}"),
     )
 ]

@@ -1,7 +1,7 @@
 """One sound request for every method. A new method needs an entry, and then gets every fault that fits it.
 
 A sample must leave the federation fit for all later calls. Where only a disruptive request can succeed, the sample is
-one that is refused late, and `stories` or `disasters` has the call that succeeds.
+one that is refused late, and `stories`, `partnership`, `divergence` or `disasters` has the call that succeeds.
 """
 
 from recorded_calls.samples.access import ACCESS

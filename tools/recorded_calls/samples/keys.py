@@ -33,6 +33,11 @@ def _change(state: State = State.ACTIVE, *, flaw: Fields | None = None, home: st
     return Sample(Names.KEY, lambda s: {"name": s.own_key(state), **fields}, flaw, placement=home)
 
 
+def _receipt(scene: Scene) -> Fields:
+    scene.renew_shares()
+    return {"name": scene.own_key(State.SCHEDULED)}
+
+
 def _cache_policy(scene: Scene) -> Fields:
     """The right is in a policy of its own, because an earlier release refuses its word."""
     principals = [Caller.OWNER.principal, Caller.TENANT.principal]
@@ -173,8 +178,8 @@ KEYS = {
     "ScheduleDestruction": _change(days=10, flaw={"days": 3}),
     "CancelDestruction": _change(State.SCHEDULED, flaw=_LONG_REASON),
     "DestroyKey": _change(State.SCHEDULED, flaw=_LONG_REASON, home="ends"),
-    "GetReceipt": Sample(Names.KEY, lambda s: {"name": s.own_key(State.SCHEDULED)}),
-    "SignReceipt": Sample(Names.KEY, lambda s: {"name": s.own_key(State.SCHEDULED), "format": "json"}, {"format": "x"}),
+    "GetReceipt": Sample(Names.KEY, _receipt),
+    "SignReceipt": Sample(Names.KEY, lambda s: {**_receipt(s), "format": "json"}, {"format": "x"}),
     "GetKeyUsage": Sample(Names.KEY, lambda s: {"name": s.own_key()}),
     "SetKeyFloor": _change(version=1, flaw={"version": 0}),
     "SetAutoRotation": _change(rotation={"uses": 1 << 30}, flaw={"rotation": {"inherited": True}}),

@@ -38,8 +38,7 @@ def _audit_query(scene: Scene) -> Fields:
 
 
 def _backup(scene: Scene) -> Fields:
-    places = {"location": f"{scene.site.location}/backups", "shares_location": f"{scene.site.location}/shares"}
-    return {"placement": scene.placement, "manifest_format": 2, **places}
+    return {"placement": scene.placement, "manifest_format": 2, **scene.site.backup_places()}
 
 
 def _rehearsal(**fields: object) -> Sample:

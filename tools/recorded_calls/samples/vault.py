@@ -48,6 +48,8 @@ def _of_secret(*, flaw: Fields | None = None, is_destroyed: bool = False, **fiel
     """Returns the sample of a request about a secret that has one version."""
 
     def request(scene: Scene) -> Fields:
+        if is_destroyed:
+            scene.renew_shares()
         name = f"{_tenant(scene)}/secret/{scene.word}"
         scene.prepare("PutSecret", name=name, value=_VALUE)
         if is_destroyed:
