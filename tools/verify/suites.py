@@ -33,6 +33,8 @@ _NEEDS = {
     "kmip-clients": (*_RELEASES, "deps-kmip"),
     "databases": (*_RELEASES, "deps-databases"),
 }
+# These files flood a node while they write to it. Like any load, the flood starves the writes unless it has a core.
+_LOADED_FILES = ("Tests/Proof/IntegrationTests/NodeLimitTests.swift",)
 _TIMED_FILE = re.compile(r"^pytestmark = .*\bmark\.timed\b", re.MULTILINE)
 
 
@@ -75,6 +77,8 @@ def _swift_files(target: str, inputs: Inputs) -> Iterator[tuple[Part, tuple[str,
         # The identifier of a test ends with its file and its place there.
         selected = rf"^{target}\..*/{re.escape(Path(file).name)}:"
         part = _swift_part(file, target, selected, modules=described.dependencies, own=own)
+        if file in _LOADED_FILES:
+            part = replace(part, pace=Pace.LOADED)
         yield part, stages.stages_of_suite(target, Path(file).stem)
 
 
