@@ -696,7 +696,8 @@ let package = Package(
                 "LocalDeployment", "Simulation", "TestSupport", "Topology", "Verification",
             ]),
         .testTarget(
-            name: "ClusterTests", dependencies: ["Cluster", "Peering", "Raft", "Storage", "TestSupport", "Wire"]),
+            name: "ClusterTests",
+            dependencies: ["Cluster", "Peering", "Raft", "Storage", "TestSupport", "Verification", "Wire"]),
         .testTarget(
             name: "ComplianceOperationsTests",
             dependencies: [

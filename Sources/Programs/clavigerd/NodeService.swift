@@ -104,7 +104,7 @@ struct NodeService {
             let probes = try await MetricsServer.open(
                 on: probeLoop, watching: Array(node.loops.makeIterator()), host: host, port: Int(place.metricsPort),
                 metrics: { [metrics = node.metrics] in metrics.exposition() },
-                readiness: { [node] in node.readiness() },
+                readiness: { [node] in node.readiness() }, quorum: { [node] in node.quorumReadiness() },
                 refusal: { [node] in node.refusal(in: $0) }, isSilent: { [node] in node.silence.isActive })
             node.cluster.start()
             try await node.network.start(delegate: node.cluster)

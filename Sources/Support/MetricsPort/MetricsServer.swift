@@ -34,8 +34,8 @@ package struct PartProbe: Sendable {
     }
 }
 
-/// Serves `/metrics`, `/livez`, `/readyz` and `/healthz/NAME` over plain HTTP/1.1, for scrapers and probes. No response
-/// contains the name of a tenant or a key.
+/// Serves `/metrics`, `/livez`, `/readyz`, `/quorumz` and `/healthz/NAME` over plain HTTP/1.1, for scrapers and probes.
+/// No response contains the name of a tenant or a key.
 package final class MetricsServer: Sendable {
     /// The number of open connections. One more closes the oldest.
     package static let maximumConnections = 64
@@ -50,16 +50,17 @@ package final class MetricsServer: Sendable {
     ///   - group: preferably a loop of its own, because anybody who reaches the port can keep it busy.
     ///   - watched: the loops that serve callers. The program is alive while they run tasks.
     ///   - metrics: nil for a port that serves only the probes.
-    ///   - isSilent: whether a hard drill goes on. `/readyz` and `/healthz` then get no response, because a refusal
-    ///     would turn a load balancer away sooner than a real loss does.
+    ///   - quorum: answers `/quorumz` in the manner of `/readyz`; nil for a program that is no node.
+    ///   - isSilent: whether a hard drill goes on. `/readyz`, `/quorumz` and `/healthz` then get no response, because
+    ///     a refusal would turn a load balancer away sooner than a real loss does.
     package static func open(
         at place: HostPort, on group: any EventLoopGroup, watching watched: [any EventLoop],
         metrics: (@Sendable () -> String)?, readiness: @escaping @Sendable () -> Readiness, parts: PartProbe,
-        isSilent: @escaping @Sendable () -> Bool = { false }
+        quorum: (@Sendable () -> Readiness)? = nil, isSilent: @escaping @Sendable () -> Bool = { false }
     ) async throws -> MetricsServer {
         let service = ProbeService(
-            metrics: metrics.map(CachedText.init), readiness: readiness, parts: parts, isSilent: isSilent,
-            watched: watched)
+            metrics: metrics.map(CachedText.init), readiness: readiness, quorum: quorum, parts: parts,
+            isSilent: isSilent, watched: watched)
         let server = HTTP1Server(service: service, configuration: configuration, group: group)
         let address = try await server.listen(at: place)
         return MetricsServer(server: server, port: address.port)
@@ -118,6 +119,7 @@ private struct ProbeService: HTTPService {
 
     let metrics: CachedText?
     let readiness: @Sendable () -> Readiness
+    let quorum: (@Sendable () -> Readiness)?
     let parts: PartProbe
     let isSilent: @Sendable () -> Bool
     let watched: [any EventLoop]
@@ -135,12 +137,14 @@ private struct ProbeService: HTTPService {
             exchange.respond(HTTPResponse(status: .ok, text: metrics.current, contentType: Self.metricsContentType))
         case "/livez":
             respondWhenAlive(to: exchange)
-        case let path where isSilent() && (path == "/readyz" || path.hasPrefix(Self.healthPrefix)):
+        case let path
+        where isSilent() && (path == "/readyz" || path == "/quorumz" || path.hasPrefix(Self.healthPrefix)):
             break
         case "/readyz":
-            let state = readiness()
-            let text = state.isReady ? "ok\n" : state.reasons.map { "\($0)\n" }.joined()
-            exchange.respond(HTTPResponse(status: state.isReady ? .ok : .serviceUnavailable, text: text))
+            respond(with: readiness(), to: exchange)
+        case "/quorumz":
+            guard let quorum else { return respondWithPaths(to: exchange) }
+            respond(with: quorum(), to: exchange)
         case let path where path.hasPrefix(Self.healthPrefix):
             respondWithHealth(of: String(path.dropFirst(Self.healthPrefix.count)), to: exchange)
         default:
@@ -156,8 +160,14 @@ private struct ProbeService: HTTPService {
         }
     }
 
+    private func respond(with state: Readiness, to exchange: HTTPExchange) {
+        let text = state.isReady ? "ok\n" : state.reasons.map { "\($0)\n" }.joined()
+        exchange.respond(HTTPResponse(status: state.isReady ? .ok : .serviceUnavailable, text: text))
+    }
+
     private func respondWithPaths(to exchange: HTTPExchange) {
-        let paths = (metrics == nil ? "" : "/metrics ") + "/livez /readyz \(Self.healthPrefix)\(parts.placeholder)"
+        let probes = quorum == nil ? "/livez /readyz" : "/livez /readyz /quorumz"
+        let paths = (metrics == nil ? "" : "/metrics ") + "\(probes) \(Self.healthPrefix)\(parts.placeholder)"
         exchange.respond(HTTPResponse(status: .notFound, text: "served here: \(paths)\n"))
     }
 

@@ -61,6 +61,13 @@ import Testing
         }
     }
 
+    @Test func `a node that cannot tell of its quorums counts towards none`() async throws {
+        try await withServer { server in
+            let reply = try await ask(server, get("/quorumz"))
+            #expect(reply.hasPrefix("HTTP/1.1 503 "))
+        }
+    }
+
     @Test func `other paths, methods, large bodies and noise are refused`() async throws {
         try await withServer { server in
             for (request, status) in [

@@ -218,8 +218,10 @@ package final class ClusterNode: Sendable {
 
     /// How long ago the group's state here was confirmed by a quorum; nil if never, or if the replica must not serve.
     package func freshness(of group: GroupID) -> Duration? {
-        guard let status = publishedStatus(of: group), !status.isStopped, status.freshAt != 0 else { return nil }
-        return .nanoseconds(Int64(clamping: monotonicNanoseconds() &- status.freshAt))
+        guard let status = publishedStatus(of: group), !status.isStopped else { return nil }
+        // The clock is read last, or a confirmation in between would lie in the future.
+        let freshAt = status.freshAt
+        return freshAt == 0 ? nil : .nanoseconds(Int64(clamping: monotonicNanoseconds() &- freshAt))
     }
 
     /// Every group's condition in full.

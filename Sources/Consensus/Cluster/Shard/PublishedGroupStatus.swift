@@ -6,6 +6,22 @@ import Synchronization
 /// The fields are separate atomics: a reader may see the term of one turn and the leader of the next. Nothing decides
 /// consensus from them; `freshAt` alone gates service, and each value of it was true when it was written.
 package final class PublishedGroupStatus: Sendable {
+    /// Whether the members of the group, as this replica knows them, give this node a vote.
+    package enum Vote: UInt8, Sendable {
+        case absent
+        case own
+        /// Another incarnation of this node has it, so the group is a voter short until this one takes over.
+        case ofFormerDisk
+
+        init(of replica: ReplicaID, among members: Membership) {
+            if members.voters.contains(replica) || members.votersOutgoing.contains(replica) {
+                self = .own
+            } else {
+                self = members.voters.contains { $0.sharesNode(with: replica) } ? .ofFormerDisk : .absent
+            }
+        }
+    }
+
     package let group: GroupID
     private let leaderValue = Atomic<UInt64>(0)
     private let termValue = Atomic<UInt64>(0)
@@ -13,6 +29,7 @@ package final class PublishedGroupStatus: Sendable {
     private let appliedValue = Atomic<UInt64>(0)
     private let lastValue = Atomic<UInt64>(0)
     private let roleValue = Atomic<UInt8>(0)
+    private let voteValue = Atomic<UInt8>(0)
     private let freshValue = Atomic<UInt64>(0)
     private let stoppedValue = Atomic<Bool>(false)
     private let fencedValue = Atomic<Bool>(false)
@@ -27,6 +44,7 @@ package final class PublishedGroupStatus: Sendable {
     package var applied: LogIndex { LogIndex(appliedValue.load(ordering: .acquiring)) }
     package var lastIndex: LogIndex { LogIndex(lastValue.load(ordering: .relaxed)) }
     package var isLeader: Bool { roleValue.load(ordering: .relaxed) == 3 }
+    package var vote: Vote { Vote(rawValue: voteValue.load(ordering: .relaxed)) ?? .absent }
     /// Monotonic nanoseconds at which everything applied here was known to be everything acknowledged anywhere; 0 for
     /// never.
     package var freshAt: UInt64 { freshValue.load(ordering: .acquiring) }
@@ -44,6 +62,8 @@ package final class PublishedGroupStatus: Sendable {
         lastValue.store(last.rawValue, ordering: .relaxed)
         roleValue.store(isLeader ? 3 : 0, ordering: .relaxed)
     }
+
+    func publish(vote: Vote) { voteValue.store(vote.rawValue, ordering: .relaxed) }
 
     func publish(applied: LogIndex) { appliedValue.store(applied.rawValue, ordering: .releasing) }
 

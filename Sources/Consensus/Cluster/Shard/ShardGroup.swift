@@ -104,6 +104,7 @@ final class ShardGroup {
     func publish() -> Bool {
         let now = core.summary()
         published.publish(leader: now.leader, term: now.term, commit: now.commit, last: now.last, isLeader: isLeader)
+        published.publish(vote: PublishedGroupStatus.Vote(of: core.replica, among: core.membership))
         let present = (now.leader, now.term, applied.index, stopped != nil)
         defer { told = present }
         return told != present

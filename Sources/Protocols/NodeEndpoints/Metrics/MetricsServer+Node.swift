@@ -4,14 +4,18 @@ package import MetricsPort
 package import NIOCore
 
 extension MetricsServer {
-    /// Opens a node's metrics port, which answers `/healthz/PLACEMENT`.
+    /// Opens a node's metrics port, which answers `/quorumz` and `/healthz/PLACEMENT`.
     ///
-    /// - Parameter refusal: returns why the node would not serve an Encrypt in a placement, or nil if it would. Without
-    ///   this function the node serves no placement, as while it is sealed.
+    /// - Parameters:
+    ///   - quorum: says whether the node counts towards its quorums. Without this function it counts towards none, as
+    ///     while it is sealed.
+    ///   - refusal: returns why the node would not serve an Encrypt in a placement, or nil if it would. Without this
+    ///     function the node serves no placement.
     package static func open(
         on group: any EventLoopGroup, watching watched: [any EventLoop] = [], host: String, port: Int,
         metrics: @escaping @Sendable () -> String, readiness: @escaping @Sendable () -> Readiness,
-        refusal: (@Sendable (PlacementName) -> String?)? = nil, isSilent: @escaping @Sendable () -> Bool = { false }
+        quorum: (@Sendable () -> Readiness)? = nil, refusal: (@Sendable (PlacementName) -> String?)? = nil,
+        isSilent: @escaping @Sendable () -> Bool = { false }
     ) async throws -> MetricsServer {
         let placements = PartProbe(placeholder: "PLACEMENT") { name in
             guard let placement = try? PlacementName(name) else {
@@ -20,8 +24,9 @@ extension MetricsServer {
             guard let refusal else { return .refuses(readiness().reasons.first ?? "this node serves no placement") }
             return refusal(placement).map { .refuses($0) } ?? .serves
         }
+        let outOfQuorums: @Sendable () -> Readiness = { Readiness(isReady: false, reasons: readiness().reasons) }
         return try await open(
             at: HostPort(host: host, port: port), on: group, watching: watched, metrics: metrics, readiness: readiness,
-            parts: placements, isSilent: isSilent)
+            parts: placements, quorum: quorum ?? outOfQuorums, isSilent: isSilent)
     }
 }
