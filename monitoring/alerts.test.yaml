@@ -177,6 +177,15 @@ tests:
         exp_samples: [{labels: '{}', value: 1}]
   - interval: 1m
     input_series:
+      - {series: 'process_resident_memory_bytes{job="claviger"}', values: 6442450944x59 6442450945x90}
+      - {series: 'claviger_memory_limit_bytes{job="claviger"}', values: 8589934592x150}
+    promql_expr_test:
+      - {expr: 'ALERTS{alertname="ClavigerMemoryHigh"}', eval_time: 59m, exp_samples: []}
+      - expr: count(ALERTS{alertname="ClavigerMemoryHigh",alertstate="firing"})
+        eval_time: 2h
+        exp_samples: [{labels: '{}', value: 1}]
+  - interval: 1m
+    input_series:
       - {series: 'claviger_throttled_total{job="claviger"}', values: 0+50x59 3020+70x90}
     promql_expr_test:
       - {expr: 'ALERTS{alertname="ClavigerCallsThrottled"}', eval_time: 59m, exp_samples: []}

@@ -1,5 +1,6 @@
 # Prometheus alert rules for nodes that are scraped as the job `claviger`. The guide is docs/guides/monitoring.md,
-# and docs/reference/health.md explains the metric claviger_health.
+# and docs/reference/health.md explains the metric claviger_health. That page also names the doctor's check for each
+# rule. A new rule needs one too.
 groups:
   - name: claviger
     rules:
@@ -75,7 +76,7 @@ groups:
           action: Keep all disks and backups, and run claviger recover.
 
       - alert: ClavigerHealthWarning
-        expr: claviger_health{check!~"disk|limits|certificate"} == 2
+        expr: claviger_health{check!~"disk|limits|certificate|epoch|compliance|anomaly"} == 2
         for: 15m
         labels: {severity: warning}
         annotations:
@@ -162,7 +163,7 @@ groups:
         annotations:
           summary: "Audit records of {{ $labels.instance }} get no signed head"
           reason: Until then a change of them is not found. A placement has no quorum, or the log was set back.
-          action: Read the node's log, and run claviger audit verify.
+          action: Run claviger doctor, which names the cause and the next step, and claviger audit verify.
 
       - alert: ClavigerAuditRPOExceeded
         expr: claviger_audit_unexported_seconds{exporter="following"} > 1
@@ -228,13 +229,15 @@ groups:
           action: Raise LimitNOFILE.
 
       - alert: ClavigerMemoryHigh
-        expr: process_resident_memory_bytes{job="claviger"} > 3 * 2^30
+        expr: >-
+          process_resident_memory_bytes{job="claviger"} > 0.75 * claviger_memory_limit_bytes
+          or (process_resident_memory_bytes{job="claviger"} > 3 * 2^30 unless claviger_memory_limit_bytes)
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} uses more than 3 GiB"
-          reason: The unit and the chart end a node at 4 GiB.
-          action: Raise MemoryMax, and this threshold with it.
+          summary: "{{ $labels.instance }} uses more than three quarters of its memory"
+          reason: A node is ended at its limit. Before 0.4 it reports none, and the unit and the chart set 4 GiB.
+          action: Raise MemoryMax or the pod's memory limit.
 
       - alert: ClavigerCallsThrottled
         expr: sum by (job, group, scope) (rate(claviger_throttled_total[5m])) > 1

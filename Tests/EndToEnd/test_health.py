@@ -30,6 +30,28 @@ def test_a_caller_without_the_right_learns_nothing_of_backups_and_exports(shared
     assert export["text"].startswith("not checked: this requires the permission readAudit")
 
 
+def test_a_caller_with_only_read_cluster_can_ask_whether_a_region_may_be_stopped(shared_federation, tmp_path):
+    identity = str(tmp_path / "hook")
+    authority = str(shared_federation.directory / "ca")
+    principal = "spiffe://claviger.local/workload/upgrade"
+    shared_federation.claviger("ca", "issue", "--ca", authority, "--uri", principal, "--out", identity)
+    doctor = ["doctor", "--identity", identity, "--without", "eu-north"]
+
+    findings = shared_federation.json(*doctor)["findings"]
+
+    assert ("ok", "loss", "eu-north") in {(row["severity"], row["check"], row["subject"]) for row in findings}
+    watches = {"epoch", "compliance", "anomaly"}
+    guarded = [row for row in findings if row["check"] in watches | {"backup", "shares", "export", "partner"}]
+    assert watches <= {row["check"] for row in guarded}
+    assert all(row["text"].startswith("not checked: this requires the permission") for row in guarded), guarded
+    assert shared_federation.claviger(*doctor, "--without", "eu-west", check=False).code == 1
+
+
+def test_every_node_of_a_healthy_federation_counts_towards_its_quorums(shared_federation):
+    for node in shared_federation.states():
+        wait_for(f"{node} counts", lambda node=node: probe(shared_federation, node, "/quorumz") == (200, "ok\n"))
+
+
 def test_the_doctor_follows_backups_and_exports_and_a_node_that_is_turned_away(federation):
     assert "no backups are configured" in await_finding(federation, "note", "backup", "eu")["text"]
     custodians = []
@@ -56,6 +78,7 @@ def test_the_doctor_follows_backups_and_exports_and_a_node_that_is_turned_away(f
         lambda: "former disk of eu-north" in await_finding(federation, "failure", "membership", "eu-north")["advice"],
     )
     assert probe(federation, "eu-north", "/healthz/eu")[0] == 503
+    assert probe(federation, "eu-north", "/quorumz")[0] == 503
     status = federation.json("federation", "status")
     assert next(node["health"] for node in status["nodes"] if node["node"] == "eu-north") == "degraded"
     assert {"membership", "recovery"} <= {finding["check"] for finding in status["findings"]}
@@ -63,3 +86,5 @@ def test_the_doctor_follows_backups_and_exports_and_a_node_that_is_turned_away(f
     federation.claviger("recover", "--yes")
 
     wait_for("the node serves", lambda: probe(federation, "eu-north", "/healthz/eu")[0] == 200)
+    wait_for("the node counts", lambda: probe(federation, "eu-north", "/quorumz")[0] == 200)
+    assert "attest-wipe eu" in await_finding(federation, "warning", "epoch", "eu")["advice"]

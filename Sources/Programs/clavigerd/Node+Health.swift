@@ -42,14 +42,7 @@ extension Node {
         let open = jurisdictions.isEmpty ? nil : placementsOpen(under: jurisdictions)
         var visible = Diagnosis()
         for finding in Diagnosis(of: facts, now: Self.wallClock()).findings where finding.isShown(ifOpen: open) {
-            let action: Action? =
-                switch finding.check {
-                case .backup, .shares: .describeBackups
-                case .export: .readAudit
-                case .destruction: .getKeyUsage
-                case .partner: .getPolicy
-                default: nil
-                }
+            let action = finding.check.requiredAction
             let placement = finding.placement.flatMap { try? PlacementName($0) }
             if let exporter = finding.exporter {
                 // Whoever may not learn of the exporter gets the note on the placement's exports, and no count of them.
@@ -63,18 +56,38 @@ extension Node {
             // Even the number of findings about shares or partners would tell something.
             let isNoted = visible.findings.contains { $0.check == .partner && $0.placement == finding.placement }
             if finding.check == .shares || finding.check == .partner && isNoted { continue }
-            visible.add(
-                .note, finding.check, finding.subject,
-                "not checked: this requires the permission \(action.rawValue) in "
-                    + "\(finding.placement ?? "the federation")",
-                advice: "run the check as an operator", placement: finding.placement ?? "")
+            guard !Diagnosis.Check.watches.contains(finding.check) else { continue }
+            visible.add(Self.denial(of: finding.check, finding.subject, in: finding.placement, needing: action))
         }
+        for note in deniedWatches(for: context) where note.isShown(ifOpen: open) { visible.add(note) }
         let automatic = seals.keyring.status.filter { $0.isEnrolled && $0.kind != .escrow }.map { seal in
             AutomaticSeal(
                 seal.name, service: seal.key?.failureDomain ?? "", keyDigest: (try? seal.key?.digest()) ?? [],
                 keyVersion: seal.keyVersion)
         }
         return HealthReport(standing: facts.standing, findings: visible.findings, seals: automatic)
+    }
+
+    /// A watch has findings only while something is wrong, so its note must not depend on them.
+    private func deniedWatches(for context: RequestContext) -> [Diagnosis.Finding] {
+        let health = NodeHealth(core: core)
+        return placements.all.map(\.name).flatMap { name in
+            Diagnosis.Check.watches.compactMap { check -> Diagnosis.Finding? in
+                guard let action = check.requiredAction, !health.allows(action, in: name, to: context) else {
+                    return nil
+                }
+                return Self.denial(of: check, name.rawValue, in: name.rawValue, needing: action)
+            }
+        }
+    }
+
+    private static func denial(
+        of check: Diagnosis.Check, _ subject: String, in placement: String?, needing action: Action
+    ) -> Diagnosis.Finding {
+        Diagnosis.Finding(
+            .note, check, subject,
+            "not checked: this requires the permission \(action.rawValue) in \(placement ?? "the federation")",
+            advice: "run the check as an operator", placement: placement ?? "")
     }
 
     /// Whether the caller may know that policies hide records from an exporter. The policies themselves tell that too,
@@ -100,12 +113,14 @@ extension Node {
             guard let self else { return [] }
             let facts = facts(groups: [])
             let worst = Diagnosis(of: facts, now: Self.wallClock()).worstFindings
-            // An alert names the check of remnants, so its series exists before the first remnant does.
-            let without = facts.placements.map(\.name).filter { name in
-                !worst.contains { $0.check == .remnant && $0.placement == name }
+            var samples = worst.map { Self.sample($0.severity, $0.check, $0.placement ?? "") }
+            // Alerts name these checks, so their series exist before their first finding does.
+            for check in [.remnant] + Diagnosis.Check.watches {
+                let found = Set(worst.filter { $0.check == check }.map(\.placement))
+                let without = facts.placements.map(\.name).filter { !found.contains($0) }
+                samples += without.map { Self.sample(.ok, check, $0) }
             }
-            return worst.map { Self.sample($0.severity, $0.check, $0.placement ?? "") }
-                + without.map { Self.sample(.ok, .remnant, $0) }
+            return samples
         }
     }
 
@@ -133,9 +148,15 @@ extension Node {
         facts.remnants = RemnantFacts.all(of: controllers.remnants)
         facts.seals = seals.keyring.status.filter(\.isEnrolled).map { NodeFacts.Seal($0) }
         facts.audit = auditState
+        facts.auditHeads = NodeFacts.AuditHeads(
+            wait: auditing.service.unanchoredMilliseconds, fault: auditing.service.headFault)
         facts.exports = ([""] + placements.all.map(\.name.rawValue)).map(exportFacts(of:))
         facts.host = Self.hostState(settings, cluster)
+        facts.usableDescriptors = UInt64(clamping: settings.descriptors.limit)
+        facts.memory = NodeMemory.facts
         facts.certificateEnds = certificateEnd.milliseconds
+        facts.authorityDaysLeft = identityReloader.admission.authorityDaysLeft
+        facts.renewalFailures = identityReloader.renewer?.failures ?? 0
         facts.certificateProblem = identityReloader.problem
         facts.foreignAuthorities = identityReloader.foreignAuthorities
         facts.kmip = kmip?.facts
@@ -172,15 +193,17 @@ extension Node {
         let reasons = Dictionary(groups.map { ($0.id, $0.stopped) }) { first, _ in first }
         return cluster.publishedStatuses.compactMap { status -> NodeFacts.Replica? in
             let runtime = runtimes[status.group]
-            // A group has no placement for a moment while it is made or removed.
-            guard runtime != nil || status.group == GroupID.directory else { return nil }
-            var replica = NodeFacts.Replica(group: status.group.rawValue, placement: runtime?.name.rawValue ?? "")
+            // A group has no runtime for a moment while it is made or removed, and for good if its removal has failed.
+            let name =
+                runtime?.name ?? (status.isStopped ? directory.state.group(status.group.rawValue)?.placement : nil)
+            guard name != nil || status.group == GroupID.directory else { return nil }
+            var replica = NodeFacts.Replica(group: status.group.rawValue, placement: name?.rawValue ?? "")
             replica.leader = status.leader == .none ? "" : "node \(status.leader.node)"
             if status.isStopped {
                 replica.stopped = reasons[status.group.rawValue].flatMap { $0 } ?? "see the node's log for the reason"
             }
             replica.hasDiverged = status.hasDiverged
-            replica.age = runtime?.age(now: monotonicNow()).map { $0 / 1_000_000 }
+            replica.age = cluster.freshness(of: status.group).map { UInt64(max(0, $0 / .milliseconds(1))) }
             replica.maximumAge = runtime?.view.placement.map { UInt64(max(0, $0.placement.maxStaleness)) }
             return replica
         }
@@ -199,9 +222,12 @@ extension Node {
             case .discarding: .discarding
             case nil: record.restoring.isEmpty ? nil : .loading
             }
+        facts.departures = compliance.departures(of: name)
+        facts.flaggedPrincipals = compliance.flaggedCount(in: name)
         let isConfirmed = runtime.age(now: monotonicNow()).map { $0 / 1_000_000 <= record.placement.maxStaleness }
         if isConfirmed == true, record.restoreRefusal == nil {
             facts.backups = BackupFacts(runtime.view, generation: record.generation, in: core.directory.state)
+            facts.epochs = EpochFacts(runtime.view, now: Self.wallClock())
             facts.heldDestructions = runtime.view.keysWithHeldDestruction
             if runtime.view.resourceCount(of: .secretSchedule) > 0 {
                 facts.overdueSchedules = runtime.view.overdueScheduleCount(now: Self.wallClock())
@@ -235,7 +261,11 @@ extension Node {
             return exporter
         }
         let partial = partialExporters(of: placement)
-        return ExportFacts(placement: placement, exporters: exporters, partialExporters: partial)
+        var facts = ExportFacts(placement: placement, exporters: exporters, partialExporters: partial)
+        if let lag = auditing.exports.lag(of: placement), lag.isFollowed {
+            facts.followerLag = milliseconds(lag.nanoseconds)
+        }
+        return facts
     }
 
     private func partialExporters(of placement: String) -> [PartialExporter] {
@@ -293,43 +323,19 @@ extension NodeFacts.Seal {
     }
 }
 
-extension BackupFacts {
-    fileprivate init(_ view: KeyView, generation: UInt64, in directory: DirectoryState) {
-        self.init()
-        let settings = view.backupSettings
-        hasCustodians = !settings.custodians.isEmpty
-        required = Int(settings.required)
-        interval = settings.interval
-        lastBackupAt = settings.lastBackupAt
-        isRestoredSinceBackup = generation > settings.newest?.position.generation ?? 0
-        let opening = Self.escrows(openingNewestIn: view)
-        let status = BackupStatus(view, in: directory)
-        sources = view.history.openSources.map(\.name).filter { !$0.isRemnant }.map(\.id)
-        escrows = view.escrows.map { row in
-            let shares = row.shares.filter { $0.confirmedAt == nil }.map {
-                Share(custodian: $0.custodian, checkedAt: $0.checkedAt, isMissing: $0.isMissing)
-            }
-            var escrow = Escrow(epoch: row.epoch.rawValue, shares: shares)
-            escrow.opensNewest = opening.contains(row)
-            escrow.hasFormerCustodians = row.isClosed
-            escrow.issuedAt = row.lastBackupAt
-            escrow.wipeAfter = status.expectsWipe(of: row) ? row.wipeAfter : 0
-            return escrow
+extension Diagnosis.Check {
+    /// What a caller needs besides `readCluster` to see its findings.
+    fileprivate var requiredAction: Action? {
+        switch self {
+        case .backup, .shares: .describeBackups
+        case .export, .anomaly: .readAudit
+        case .destruction: .getKeyUsage
+        case .partner: .getPolicy
+        case .epoch: .describeEpochs
+        case .compliance: .createReport
+        case .node, .membership, .version, .clock, .disk, .certificate, .limits, .seal, .audit, .kmip, .quorum,
+            .history, .remnant, .serving, .restore, .schedule, .lease, .loss, .recovery, .jurisdiction:
+            nil
         }
-    }
-
-    private static func escrows(openingNewestIn view: KeyView) -> [EpochEscrow] {
-        let settings = view.backupSettings
-        let recorded = view.escrows.filter { row in
-            // Below feature level 5 only the dates say which keys the newest backup needs.
-            let isLatest = settings.lastBackupAt > 0 && row.lastBackupAt >= settings.lastBackupAt
-            return settings.newest?.epochKeys.contains(row.checkValue) ?? isLatest
-        }
-        guard recorded.contains(where: \.isRestored) else { return recorded }
-        // A restore brings back the record of the backup before the restored one, whose shares were issued later.
-        let own = recorded.filter { !$0.isRestored }
-        let restored = view.escrows.filter(\.isRestored)
-        let issuedAt = restored.map(\.lastBackupAt).max()
-        return own.isEmpty ? restored.filter { $0.lastBackupAt == issuedAt } : own
     }
 }

@@ -18,6 +18,7 @@ import Storage
 import Telemetry
 import Topology
 import UnaryGRPC
+import Verification
 
 extension Node {
     /// Gauges that are read when somebody scrapes.
@@ -65,6 +66,7 @@ extension Node {
             [MetricSample(Double(network.statistics.connectedPeers))]
         }
         settings.threads.register(in: metrics)
+        NodeMemory.register(in: metrics)
         seals.register(in: metrics)
         registerCertificateMetrics()
         registerPlacementMetrics()
@@ -95,18 +97,14 @@ extension Node {
                 placements.all.map { MetricSample(Double(value($0)), ["group": "\($0.group.rawValue)"]) }
             }
         }
-        observe(MetricName.epochAge, "Seconds since the current epoch was activated.") {
-            let activated = $0.view.epochStatus.current.flatMap($0.view.epoch)?.activatedAt
-            return activated.map { Int(max(0, Self.wallClock() / 1000 - $0 / 1000)) } ?? 0
-        }
+        let epochs: @Sendable (PlacementRuntime) -> EpochFacts = { EpochFacts($0.view, now: Self.wallClock()) }
+        observe(MetricName.epochAge, "Seconds since the current epoch was activated.") { Int(epochs($0).age / 1000) }
         observe(MetricName.epochPeriod, "Seconds between turnovers of the epoch, 0 for none.") {
-            $0.view.featureLevel < FeatureLevel.keyLifecycle ? 0 : Int($0.view.lifecycle.settings.epochPeriod / 1000)
+            Int(epochs($0).period / 1000)
         }
-        observe(MetricName.oldEpochs, "Replaced epochs whose key a holder may still have.") {
-            $0.view.openEpochs.count { $0.isSuperseded || $0.state == .retired }
-        }
+        observe(MetricName.oldEpochs, "Replaced epochs whose key a holder may still have.") { epochs($0).oldEpochs }
         observe(MetricName.unwipedHolders, "Former holders whose wipe is neither confirmed nor attested.") {
-            $0.view.lifecycle.formerHolders.count { $0.wipe.confirmedAt == nil }
+            epochs($0).unwipedDisks
         }
         observe(MetricName.pendingDestruction, "Versions whose destruction is scheduled.") {
             $0.view.versionsPendingDestruction

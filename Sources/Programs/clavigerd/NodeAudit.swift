@@ -86,11 +86,9 @@ final class NodeAudit: Sendable {
 
     /// Nil if no exporter has read the placement's records.
     private static func unexportedTime(of placement: PlacementName, by exports: ExportProgress) -> MetricSample? {
-        let readers = exports.readers(of: placement.rawValue)
-        guard let delivered = readers.map(\.deliveredUntil).max() else { return nil }
-        let exporter = readers.contains(where: \.isFollowing) ? "following" : "periodic"
-        return MetricSample(
-            Double(monotonicNow() - delivered) / 1e9, ["placement": placement.rawValue, "exporter": exporter])
+        guard let lag = exports.lag(of: placement.rawValue) else { return nil }
+        let exporter = lag.isFollowed ? "following" : "periodic"
+        return MetricSample(Double(lag.nanoseconds) / 1e9, ["placement": placement.rawValue, "exporter": exporter])
     }
 
     var handlers: [any NativeHandler] { [AuditHandler(service: service, node: node)] }

@@ -16,6 +16,7 @@ import ServiceCore
 import Telemetry
 import Topology
 import UnaryGRPC
+import Verification
 
 extension MetricName {
     /// Subjects of each continuous check that depart from what was declared.
@@ -79,6 +80,17 @@ struct NodeCompliance: Sendable {
             group.addTask { await anomalies.run() }
         }
     }
+
+    /// The continuous checks that fail in the placement.
+    func departures(of placement: PlacementName) -> [NodeFacts.Departure] {
+        let counts = monitor.departures(of: placement)
+        return Check.continuous.compactMap { check in
+            counts[check].map { NodeFacts.Departure(check: check.rawValue, meaning: check.meaning, count: $0) }
+        }
+    }
+
+    /// How many principals this node flags in the placement.
+    func flaggedCount(in placement: PlacementName) -> Int { anomalies.flaggedCount(in: placement) }
 
     private static func timing() throws -> AnomalyScorer.Timing {
         guard let text = getenv(learningVariable).map({ String(cString: $0) }), !text.isEmpty else { return .init() }

@@ -43,6 +43,9 @@ struct AuditAnchoring: Sendable {
             .min()
     }
 
+    /// Why the log does not continue the latest head of a placement; the first by name if there are several.
+    var fault: String? { scan.placements.sorted { $0.key < $1.key }.lazy.compactMap(\.value.fault).first }
+
     private var replica: UInt64 { core.cluster.replica.rawValue }
 
     /// Learns what the placements have, and reads the log to its end. A placement that is far behind, as a new one is,

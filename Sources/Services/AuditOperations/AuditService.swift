@@ -38,6 +38,7 @@ package final class AuditService: Sendable {
     /// The state of the anchoring. It is nil while a task has taken it out.
     private let anchoring: Mutex<AuditAnchoring?>
     private let waitingSince = Mutex<Int64?>(nil)
+    private let fault = Mutex<String?>(nil)
 
     package init(core: NodeCore, directory: String, key: HybridSigningKey) {
         self.core = core
@@ -50,6 +51,9 @@ package final class AuditService: Sendable {
     package var unanchoredMilliseconds: Int64 {
         waitingSince.withLock { $0 }.map { max(0, core.wallClock() &- $0) } ?? 0
     }
+
+    /// Why the node signs no more heads, as of the last try to anchor. It names records only by their numbers.
+    package var headFault: String? { fault.withLock { $0 } }
 
     /// Anchors, closes and prunes until cancelled. What fails is observed, and tried again.
     package func run(_ schedule: Schedule, observe: @Sendable (KMSError) -> Void) async {
@@ -115,6 +119,7 @@ package final class AuditService: Sendable {
                 defer {
                     let left = taken
                     waitingSince.withLock { $0 = left.waitingSince }
+                    fault.withLock { $0 = left.fault }
                     anchoring.withLock { $0 = left }
                 }
                 return try await body(&taken)

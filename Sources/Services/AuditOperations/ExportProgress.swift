@@ -43,6 +43,14 @@ package final class ExportProgress: Sendable {
         readers.withLock { Array($0[placement, default: [:]].values) }
     }
 
+    /// How many nanoseconds back the loss of the node would take records of the placement along, and whether a reader
+    /// has followed the log. Nil if nobody has read them.
+    package func lag(of placement: String, now: UInt64 = monotonicNow()) -> (nanoseconds: UInt64, isFollowed: Bool)? {
+        let readers = readers(of: placement)
+        guard let delivered = readers.map(\.deliveredUntil).max() else { return nil }
+        return (now - min(now, delivered), readers.contains(where: \.isFollowing))
+    }
+
     /// Notes an answered read, if it is that of an export.
     ///
     /// - Parameters:

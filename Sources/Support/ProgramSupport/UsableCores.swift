@@ -9,18 +9,10 @@ package enum UsableCores {
         if let list = affinity?.split(whereSeparator: \.isWhitespace).last, let count = count(inList: list) {
             limits.append(count)
         }
-        for line in lines(read("/proc/self/cgroup")) {
-            let fields = line.split(separator: ":", maxSplits: 2, omittingEmptySubsequences: false)
-            guard fields.count == 3 else { continue }
-            if fields[1].isEmpty {
-                limits += folders(to: fields[2], under: "/sys/fs/cgroup").compactMap {
-                    cores(inQuota: read("\($0)/cpu.max") ?? "")
-                }
-            } else if fields[1].split(separator: ",").contains("cpu") {
-                limits += folders(to: fields[2], under: "/sys/fs/cgroup/cpu").compactMap {
-                    cores(inQuota: "\(read("\($0)/cpu.cfs_quota_us") ?? "") \(read("\($0)/cpu.cfs_period_us") ?? "")")
-                }
-            }
+        let groups = ControlGroups(controller: "cpu", read: read)
+        limits += groups.unified.compactMap { cores(inQuota: read("\($0)/cpu.max") ?? "") }
+        limits += groups.legacy.compactMap {
+            cores(inQuota: "\(read("\($0)/cpu.cfs_quota_us") ?? "") \(read("\($0)/cpu.cfs_period_us") ?? "")")
         }
         return max(limits.min() ?? 1, 1)
     }
@@ -36,12 +28,6 @@ package enum UsableCores {
             count += Int(last - first) + 1
         }
         return count > 0 ? count : nil
-    }
-
-    /// The mount itself is among them: in a container it is the process's own cgroup, whatever the path says.
-    private static func folders(to path: Substring, under mount: String) -> [String] {
-        let names = path.split(separator: "/")
-        return (0...names.count).map { ([mount[...]] + names.prefix($0)).joined(separator: "/") }
     }
 
     /// Of a quota and its period; `max` and `-1` stand for none.

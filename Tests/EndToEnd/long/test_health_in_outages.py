@@ -27,6 +27,24 @@ def test_the_last_of_three_nodes_stays_ready_and_tells_that_it_refuses(start_fed
     assert "--abandon" not in await_finding(federation, "failure", "node", "eu-north")["advice"]
 
 
+def test_a_node_counts_towards_no_quorum_until_a_majority_has_confirmed_it(federation):
+    def reasons() -> str:
+        status, text = probe(federation, "eu-west", "/quorumz")
+        return text if status == 503 else ""
+
+    federation.kill("eu-central", "eu-north")
+
+    wait_for("the node does not count", lambda: "placement eu was last confirmed" in reasons())
+    assert probe(federation, "eu-west", "/readyz")[0] == 200
+
+    federation.kill("eu-west")
+    federation.claviger("local", "start", "eu-west", "--timeout", "1", check=False)
+    wait_for("the node has not caught up", lambda: "placement eu has not been confirmed" in reasons())
+
+    federation.start("eu-central")
+    wait_for("two of three count", lambda: probe(federation, "eu-west", "/quorumz") == (200, "ok\n"))
+
+
 def test_a_fenced_node_fails_and_keeps_its_disk_while_its_placement_has_no_majority(federation):
     federation.kill("eu-central", "eu-north")
     recover = ["placement", "recover", "--directory", "--yes"]
@@ -36,6 +54,7 @@ def test_a_fenced_node_fails_and_keeps_its_disk_while_its_placement_has_no_major
 
     wait_for("the metric fails", lambda: metric(federation, "eu-north", "membership") == FAILURE)
     assert probe(federation, "eu-north", "/healthz/eu") == (503, "the node is fenced\n")
+    assert "the node is fenced\n" in probe(federation, "eu-north", "/quorumz")[1]
     reasons = probe(federation, "eu-north", "/readyz")[1]
     assert "--keep-stores" in reasons
     assert "remove" not in reasons.split()

@@ -110,6 +110,7 @@ struct AuditAnchoringTests {
                 try SQLiteConnection(path: path, access: .readWrite).execute("\(sql) WHERE seq = \(sequence)")
                 let error = await #expect(throws: KMSError.self) { try await holder.head() }
                 #expect(error?.message.hasSuffix("record \(sequence) \(words)") == true, "\(error as Any)")
+                #expect(holder.service.headFault == "record \(sequence) \(words)")
             }
         }
     }

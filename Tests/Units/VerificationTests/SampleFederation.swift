@@ -31,6 +31,7 @@ struct SampleFederation {
                 replica.applied = 10
                 replica.voters = names
                 replica.generation = 0
+                replica.age = 0
                 return replica
             }
             var placement = NodeFacts.Placement("eu", service: .serves)

@@ -57,6 +57,11 @@ extension Diagnosis {
                 .note, .version, node.name, "version \(node.version) does not report partial exports",
                 advice: "upgrade the node; until then, run 'claviger policy explain PLACEMENT --action readAudit' with "
                     + "--principal for each exporter")
+            add(
+                .note, .version, node.name,
+                "version \(node.version) does not report its audit heads, late exports, signer, authority, memory, "
+                    + "epochs, compliance and flagged callers",
+                advice: "upgrade the node; until then, rely on the alerts, and run 'claviger audit verify'")
         }
         guard node.report == nil else { return }
         let untold = "seals, audit log, exporters, restores and backups"
@@ -128,12 +133,18 @@ extension Diagnosis {
         for finding in informed.first?.findings ?? [] where finding.check == .restore && finding.severity != .ok {
             add(finding)
         }
+        // Each holder watches by itself, and one that has just started has seen nothing yet.
+        for check in Check.watches {
+            let ofHolders = informed.map { report in report.findings.filter { $0.check == check } }
+            for finding in ofHolders.first(where: { !$0.isEmpty }) ?? [] { add(finding) }
+        }
         guard let confirmed = informed.first(where: { $0.findings.contains { $0.check == .backup } }) else {
             return add(
                 .note, .backup, name, "no holder can report the placement's backups and shares now",
                 advice: "run 'claviger backup status \(name)'", placement: name)
         }
-        for finding in confirmed.findings where finding.check.isAboutPlacement && finding.check != .restore {
+        let added = Check.watches + [.restore]
+        for finding in confirmed.findings where finding.check.isAboutPlacement && !added.contains(finding.check) {
             add(finding)
         }
     }
@@ -280,12 +291,14 @@ extension Diagnosis {
         // A group without a majority has its own finding, and is not every region's fault.
         let groups = all.filter { isPlanned || $0.hasMajority }
         guard !groups.isEmpty else { return }
-        let broken = groups.filter { $0.margin(without: lost + $0.absent) < 0 }
+        // Whoever is about to stop a node needs voters that count now, and not such as may still serve.
+        let away = { (group: GroupHealth) in isPlanned ? group.absent + group.unconfirmed : group.absent }
+        let broken = groups.filter { $0.margin(without: lost + away($0)) < 0 }
         guard !broken.isEmpty else {
             return add(.ok, .loss, subject, "if it failed now, no group would lose its majority", advice: "")
         }
         // What would break with all nodes well is the topology's choice, as with `survive: node`.
-        let missed = Set(broken.filter { $0.margin(without: lost) >= 0 }.flatMap(\.absent)).subtracting(lost).sorted()
+        let missed = Set(broken.filter { $0.margin(without: lost) >= 0 }.flatMap(away)).subtracting(lost).sorted()
         add(
             isPlanned ? .failure : missed.isEmpty ? .note : .warning, .loss, subject,
             "if it failed now, no majority would be left in \(broken.map(\.name).joined(separator: ", "))",

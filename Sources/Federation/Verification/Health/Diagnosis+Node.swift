@@ -14,6 +14,7 @@ extension Diagnosis {
         for remnant in node.remnants { examine(remnant, of: node.name) }
         if let seals = node.seals { examine(seals, of: node.name) }
         if let audit = node.audit { examine(audit, of: node.name) }
+        if let heads = node.auditHeads { examine(heads, of: node.name) }
         for export in node.exports ?? [] { examine(export, of: node.name) }
         for placement in node.placements {
             examineService(in: placement, of: node.name)
@@ -23,15 +24,18 @@ extension Diagnosis {
             if let overdue = placement.overdueSchedules { examine(overdueSchedules: overdue, of: placement.name) }
             if let overdue = placement.overdueLeases { examine(overdueLeases: overdue, of: placement.name) }
             for partner in placement.partners { examine(partner, of: placement.name, now: now) }
+            examineWatches(of: placement, at: node.name)
         }
         if let problem = node.certificateProblem {
             add(.failure, .certificate, node.name, problem, advice: Self.replaceCertificate)
         } else if let end = node.certificateEnds {
             examine(certificateEnd: end, of: node.name, now: now)
         }
+        examineRenewal(of: node)
         examine(foreignAuthorities: node.foreignAuthorities, of: node.name)
         if let kmip = node.kmip { examine(kmip, of: node.name, now: now) }
-        if let host = node.host { examine(host, of: node.name) }
+        if let host = node.host { examine(host, of: node.name, usableDescriptors: node.usableDescriptors) }
+        if let memory = node.memory { examine(memory, of: node.name) }
     }
 
     private mutating func examineStanding(of node: NodeFacts) {
@@ -79,7 +83,10 @@ extension Diagnosis {
     }
 
     private static func advice(about replica: NodeFacts.Replica, at node: String) -> String {
-        guard let reason = replica.stopped else { return readLog }
+        guard let reason = replica.stopped else {
+            let isOnlyCutOff = replica.isCutOff && !replica.isStale && !replica.leader.isEmpty
+            return isOnlyCutOff ? "check the network between the peer ports, in both directions" : readLog
+        }
         guard !replica.hasDiverged else {
             return "the replica and its leader have different histories: keep this disk, and run 'claviger recover'"
         }
@@ -106,7 +113,7 @@ extension Diagnosis {
     private static func complaint(about replica: NodeFacts.Replica) -> String? {
         if let reason = replica.stopped { return "\(replica.name) stopped here: \(reason)" }
         if replica.leader.isEmpty { return "\(replica.name) has no leader here" }
-        guard replica.isStale else { return nil }
+        guard replica.isStale || replica.isCutOff else { return nil }
         guard let age = replica.age else { return "\(replica.name) was never confirmed by a quorum here" }
         return "\(replica.name) was last confirmed \(age) ms ago here"
     }

@@ -23,11 +23,15 @@ package struct Diagnosis: Equatable, Sendable {
     package enum Check: String, Encodable, Sendable, CaseIterable {
         case node, membership, version, clock, disk, certificate, limits, seal, audit, export, kmip
         case quorum, history, remnant, serving, restore, backup, shares, destruction, schedule, lease, partner, loss
-        case recovery, jurisdiction
+        case recovery, jurisdiction, epoch, compliance, anomaly
 
-        /// Whether it judges a placement's rows, so that all holders report the same.
+        /// The checks of a placement that have a finding only while something is wrong, and an alert of their own.
+        package static let watches: [Check] = [.epoch, .compliance, .anomaly]
+
+        /// Whether it judges a placement, so that one holder's findings stand for all.
         package var isAboutPlacement: Bool {
             [.restore, .backup, .shares, .destruction, .schedule, .lease, .partner].contains(self)
+                || Self.watches.contains(self)
         }
 
         /// Whether it says no more about a placement than how its replicas are. The others judge its contents.
@@ -114,8 +118,8 @@ package struct Diagnosis: Equatable, Sendable {
         return result
     }
 
-    /// Judges disks and limits.
-    package mutating func examine(_ host: HostState, of subject: String) {
+    /// Judges disks and limits. `usableDescriptors` is the limit in force, which may be below the host's.
+    package mutating func examine(_ host: HostState, of subject: String, usableDescriptors: UInt64? = nil) {
         // The floors are where a node begins to refuse: writes by its store, all calls by its audit log.
         examine(
             host.store, named: host.isAuditBesideStore ? "store and audit log" : "the store", of: subject,
@@ -128,7 +132,7 @@ package struct Diagnosis: Equatable, Sendable {
             examine(host.audit, named: "the audit log", of: subject, floor: Self.auditReserve)
         }
         if let limit = host.descriptorLimit {
-            let isShort = limit < 16_384 || host.openDescriptors ?? 0 > limit / 5 * 4
+            let isShort = limit < 16_384 || host.openDescriptors ?? 0 > (usableDescriptors ?? limit) / 5 * 4
             add(
                 isShort ? .warning : .ok, .limits, subject,
                 "\(limit) files may be open" + (host.openDescriptors.map { ", \($0) are" } ?? ""),
@@ -185,7 +189,7 @@ package struct Diagnosis: Equatable, Sendable {
         }
     }
 
-    private static func size(_ bytes: UInt64) -> String {
+    static func size(_ bytes: UInt64) -> String {
         bytes >= 10 << 30 ? "\(bytes >> 30) GiB" : bytes >= 1 << 20 ? "\(bytes >> 20) MiB" : "\(bytes >> 10) KiB"
     }
 }

@@ -25,6 +25,9 @@ package struct ExportFacts: Sendable {
     /// Those that get all records that they ask for.
     let exporters: [Exporter]
     let partialExporters: [PartialExporter]
+    /// How many milliseconds back the loss of the node would take records along. Nil unless an exporter has followed
+    /// the log.
+    package var followerLag: Int64?
 
     package init(placement: String, exporters: [Exporter], partialExporters: [PartialExporter] = []) {
         self.placement = placement
@@ -64,6 +67,11 @@ extension Diagnosis {
         }
         let text = "an exporter asked for \(records) after number \(latest.position), \(Span.text(latest.silence)) ago"
         let wasRegular = export.exporters.contains { $0.span >= Self.exportPatience }
+        if let lag = export.followerLag, lag > 1000, !(present.isEmpty && wasRegular) {
+            return report(
+                .warning, "the exporter that follows \(records) is \(Span.text(lag)) behind",
+                advice: "\(mend). If you have stopped the exporter for good, restart the node")
+        }
         report(present.isEmpty ? (wasRegular ? .warning : .note) : .ok, text, advice: mend)
     }
 }

@@ -1,4 +1,5 @@
 package import Sovereignty
+import Topology
 
 /// What the nodes of a federation said of themselves at one moment. Times are milliseconds since 1970.
 package struct FederationHealth: Sendable {
@@ -24,7 +25,8 @@ package struct FederationHealth: Sendable {
         package var facts: NodeFacts
         /// Its own judgement, from all of its facts. Nil from an older version.
         package var report: [Diagnosis.Finding]?
-        /// Whether its judgement names the exporters that get partial answers. That of 0.3 does not.
+        /// Whether its judgement names the exporters that get partial answers. That of 0.3 does not, and also lacks
+        /// the states of `Diagnosis+Alerts`.
         package var namesPartialExporters = true
         package var version = ""
         package var highestLevel: UInt32 = 1
@@ -50,7 +52,19 @@ package struct FederationHealth: Sendable {
             guard let report else { return derived }
             // The directory may know that the node is fenced before the node does.
             let isUnaware = isFenced && !report.contains { $0.check == .membership && $0.severity == .failure }
-            return isUnaware ? derived : report
+            guard !isUnaware else { return derived }
+            return namesPartialExporters ? report : Self.completing(report, from: derived)
+        }
+
+        /// A node of 0.3 does not judge a replica that is cut off and still serves, but its status has the age.
+        private static func completing(_ report: [Diagnosis.Finding], from derived: [Diagnosis.Finding])
+            -> [Diagnosis.Finding]
+        {
+            let isComplaint = { (finding: Diagnosis.Finding) in finding.check == .node && finding.severity >= .warning }
+            let missed = derived.filter { finding in
+                isComplaint(finding) && !report.contains { isComplaint($0) && $0.placement == finding.placement }
+            }
+            return missed.isEmpty ? report : report.filter { $0.check != .node || isComplaint($0) } + missed
         }
     }
 
@@ -144,6 +158,13 @@ package struct GroupHealth {
 
     /// The voters whose replica does not run, knows no leader, or was confirmed too long ago.
     package var absent: [String] { voters.filter { !works($0) } }
+
+    /// The voters that may know a leader and serve, but that no quorum has confirmed of late. They would not carry one.
+    var unconfirmed: [String] {
+        let patience = QuorumStanding.patience(election: FederationTopology.Timing.standard.election)
+        let late = running.filter { view in view.replica.age.map { .milliseconds($0) > patience } ?? true }
+        return late.map(\.node).filter(voters.contains)
+    }
 
     /// The non-voters whose replica does not work in that sense.
     var absentNonVoters: [String] { group.nonVoters.filter { !works($0) } }

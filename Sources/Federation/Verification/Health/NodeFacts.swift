@@ -56,6 +56,9 @@ package struct NodeFacts: Sendable {
             guard let maximumAge else { return false }
             return age.map { $0 > maximumAge } ?? true
         }
+
+        /// Whether it was confirmed so long ago that an alert fires, although it may still serve.
+        var isCutOff: Bool { age ?? 0 > 30_000 }
     }
 
     /// What would become of an Encrypt in a placement.
@@ -85,10 +88,55 @@ package struct NodeFacts: Sendable {
         package var overdueLeases: Int?
         /// Also those that were removed while keys still concern them. Empty while the rows are not confirmed.
         package var partners: [PartnerFacts] = []
+        /// Nil while the rows are not confirmed.
+        package var epochs: EpochFacts?
+        /// The continuous checks of compliance that fail.
+        package var departures: [Departure] = []
+        /// How many principals this node flags for unusual calls.
+        package var flaggedPrincipals = 0
 
         package init(_ name: String, service: Service) {
             self.name = name
             self.service = service
+        }
+    }
+
+    /// One way in which a placement is not as it was declared.
+    package struct Departure: Sendable {
+        /// The name in metrics and reports.
+        let check: String
+        let meaning: String
+        let count: Int
+
+        package init(check: String, meaning: String, count: Int) {
+            self.check = check
+            self.meaning = meaning
+            self.count = count
+        }
+    }
+
+    /// How far signed heads cover the audit log.
+    package struct AuditHeads: Sendable {
+        /// For how many milliseconds the oldest record without a head has waited.
+        let wait: Int64
+        /// Why the log does not continue its latest head.
+        let fault: String?
+
+        package init(wait: Int64, fault: String?) {
+            self.wait = wait
+            self.fault = fault
+        }
+    }
+
+    /// The memory of the process, in bytes.
+    package struct Memory: Sendable {
+        let resident: UInt64
+        /// The least of the machine's memory and the limits of its cgroups.
+        let limit: UInt64
+
+        package init(resident: UInt64, limit: UInt64) {
+            self.resident = resident
+            self.limit = limit
         }
     }
 
@@ -139,10 +187,18 @@ package struct NodeFacts: Sendable {
     /// Nil here and below is what an older node does not tell.
     package var seals: [Seal]?
     package var audit: AuditState?
+    package var auditHeads: AuditHeads?
     /// One for each placement, and one for the records of no placement.
     package var exports: [ExportFacts]?
     package var host: HostState?
+    /// How many files the process may have open. It raises its limit no further than it needs.
+    package var usableDescriptors: UInt64?
+    package var memory: Memory?
     package var certificateEnds: Int64?
+    /// Whole days until the authority of the node's certificate ends.
+    package var authorityDaysLeft: Int?
+    /// How many requests to the signer have failed in a row.
+    package var renewalFailures = 0
     /// Why the certificate cannot be used now.
     package var certificateProblem: String?
     /// The trusted authorities that name another trust domain.

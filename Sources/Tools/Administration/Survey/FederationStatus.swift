@@ -204,8 +204,8 @@ package enum NodeHealth: String, Encodable, Sendable {
     package static func complaints(among findings: [Diagnosis.Finding]) -> [String] {
         let isAboutService = { (finding: Diagnosis.Finding) in
             switch finding.check {
-            case .node, .membership, .seal, .audit, .serving: finding.severity >= .warning
-            case .disk, .certificate: finding.severity == .failure
+            case .node, .membership, .seal, .serving: finding.severity >= .warning
+            case .audit, .disk, .certificate: finding.severity == .failure
             default: false
             }
         }

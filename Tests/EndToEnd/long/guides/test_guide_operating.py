@@ -75,6 +75,16 @@ def test_replacing_a_disk(reader):
     reader.play("guides/replacing-a-disk.md", repeating=["doctor"])
 
 
+def test_a_lost_audit_log(reader):
+    reader.play("guides/lost-audit-log.md", repeating=["doctor", "audit verify", "node rejoin", "attest-wipe"])
+
+    def has_ended() -> bool:
+        findings = reader.federation.json("doctor")["findings"]
+        return all(row["severity"] == "ok" for row in findings if row["check"] in {"audit", "epoch"})
+
+    wait_for("the findings end", has_ended)
+
+
 def test_a_full_disk(reader):
     federation = reader.federation
     library, free, daemon = (federation.folder / name for name in ("small-disk.so", "free", "daemon"))
