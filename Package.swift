@@ -112,6 +112,7 @@ let package = Package(
             name: "Topology",
             dependencies: ["Addressing", "Bytes", "Files", "Sovereignty", "TimeFormats", "YAMLGuard", crypto]),
         .target(name: "Verification", dependencies: ["Bytes", "Files", "Sovereignty", "Topology"]),
+        .target(name: "WebTokens", dependencies: ["Sovereignty", "StrictJSON", "TextArmor", jwt]),
 
         // MARK: Sources/Consensus
 
@@ -227,8 +228,8 @@ let package = Package(
             name: "LoginOperations",
             dependencies: [
                 "AccessOperations", "Addressing", "Audit", "Bytes", "Cluster", "KeyCrypto", "KeyFormats", "KeyModel",
-                "KeyReplication", "ServiceCore", "Sovereignty", "StrictJSON", "TextArmor", "TimeFormats", "YAMLGuard",
-                crypto, jwt,
+                "KeyReplication", "ServiceCore", "Sovereignty", "StrictJSON", "TextArmor", "TimeFormats", "WebTokens",
+                "YAMLGuard", crypto,
             ]),
         .target(
             name: "MountOperations",
@@ -327,7 +328,7 @@ let package = Package(
                 "LeaseOperations", "LoginOperations", "MetricsPort", "MountOperations", "PolicyText", "ProtobufWriting",
                 "Raft", "RecoveryOperations", "RemnantOperations", "SecretOperations", "ServiceCore", "Serving",
                 "Sovereignty", "StrictJSON", "Telemetry", "TransitOperations", "Transport", "UnaryGRPC", "Verification",
-                deque, nio, protobuf,
+                "WebTokens", deque, nio, protobuf,
             ]),
         .target(
             name: "Serving",
@@ -609,8 +610,8 @@ let package = Package(
                 "LoginOperations", "MountOperations", "NodeEndpoints", "Peering", "PKCS11Daemon", "PolicyText", "Raft",
                 "RequestSigning", "Sealing", "SecretOperations", "ServiceCore", "Serving", "Sovereignty", "Storage",
                 "StreamEncryption", "StrictJSON", "TextArmor", "Topology", "TraceContext", "TransitOperations",
-                "Transport", "TTLV", "UnaryGRPC", "VaultAPI", "VaultMigration", "Wire", "YAMLGuard", asn1, nio,
-                nioEmbedded, nioHPACK, nioHTTP1, nioSSL, protobuf,
+                "Transport", "TTLV", "UnaryGRPC", "VaultAPI", "VaultMigration", "WebTokens", "Wire", "YAMLGuard", asn1,
+                nio, nioEmbedded, nioHPACK, nioHTTP1, nioSSL, protobuf,
             ]),
         .testTarget(
             name: "IntegrationTests",
@@ -888,7 +889,9 @@ let rooms: KeyValuePairs = [
         "RequestSigning", "Retrying", "SQLite", "StrictJSON", "Telemetry", "TextArmor", "TimeFormats", "TraceContext",
         "Transport", "TTLV", "UnaryGRPC", "YAMLGuard",
     ],
-    "Sources/Federation": ["Authority", "Identity", "LocalDeployment", "Sovereignty", "Topology", "Verification"],
+    "Sources/Federation": [
+        "Authority", "Identity", "LocalDeployment", "Sovereignty", "Topology", "Verification", "WebTokens",
+    ],
     "Sources/Consensus": ["Cluster", "CRocksDB", "Peering", "Raft", "Storage", "Wire"],
     "Sources/Keys": [
         "Audit", "AuditFormats", "Backup", "CGFShare", "Compliance", "COpenSSL", "CPKCS11", "DatabasePasswords",

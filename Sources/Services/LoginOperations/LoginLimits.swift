@@ -1,4 +1,5 @@
 import KeyModel
+import WebTokens
 
 /// The limits of tokens and logins. Services enforce them, and `docs/reference/logins.md` lists them.
 package enum LoginLimits {
@@ -20,7 +21,7 @@ package enum LoginLimits {
     static let documentBytes = 32 << 10
     /// One log entry has room for the rows of so many roles.
     static let rolesOfMethod = 60
-    static let keysOfMethod = 32
+    static let keysOfMethod = WebKeySet.keyLimit
     static let fetchedKeySetBytes = 256 << 10
 
     static func check(_ metadata: [MetadataEntry]) throws(KMSError) {

@@ -5,6 +5,7 @@ package import LoginOperations
 package import NIOCore
 import ServiceCore
 package import UnaryGRPC
+import WebTokens
 
 /// Serves the administration of login methods.
 package struct LoginHandler: NativeHandler {

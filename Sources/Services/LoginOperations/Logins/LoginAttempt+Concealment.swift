@@ -1,3 +1,5 @@
+import WebTokens
+
 /// A caller who has proved nothing gets a refusal that follows from its request alone, so it is the same whether or not
 /// the tenant, the method and the role exist.
 extension LoginAttempt {
@@ -32,7 +34,7 @@ extension LoginAttempt {
         guard let token = SignedJWT(jwt) else { return Self.malformed("the JWT is malformed or unsigned") }
         var refusal =
             token.hasCriticalHeaders
-            ? Self.malformed(SignedJWT.criticalHeadersRule)
+            ? Self.malformed(JWTRefusal.criticalHeaders.description)
             : LoginRefusal(
                 "error verifying token signature: no key of the login method has signed the JWT, the method has no "
                     + "keys yet and must be synced, \(Self.noMethod)")

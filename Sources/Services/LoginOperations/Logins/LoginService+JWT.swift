@@ -1,6 +1,7 @@
 import KeyModel
 import ServiceCore
 import Sovereignty
+import WebTokens
 
 /// Logins with a JWT, of any issuer or of a Kubernetes service account.
 extension LoginService {
@@ -14,18 +15,18 @@ extension LoginService {
         }
         let definition = method.definition
         let claims: JWTClaims
-        do throws(LoginRefusal) {
-            claims = try await jwt.verified(
-                by: definition.keys + method.fetchedKeys, issuer: definition.issuer, now: core.wallClock())
+        let keys = definition.keys + method.fetchedKeys
+        do throws(JWTRefusal) {
+            claims = try await jwt.verified(by: keys, issuer: definition.issuer, now: core.wallClock())
         } catch {
-            throw error.by(definition.kind)
+            throw LoginRefusal.of(error, hasKeys: !keys.isEmpty).by(definition.kind)
         }
         // Only a caller whom the issuer vouches for learns which roles exist.
         guard let (role, generation) = try role(attempt.role, of: method, at: runtime) else {
             throw LoginRefusal("invalid role name: the role could not be found")
         }
         do throws(LoginRefusal) {
-            guard claims.values("aud").contains(where: { role.audiences.has($0) }) else {
+            guard role.audiences.contains(where: claims.isMeant(for:)) else {
                 throw LoginRefusal("invalid audience (aud) claim: it does not match an audience of the role")
             }
             guard let subject = claims.text("sub") else { throw LoginRefusal("the JWT has no subject (sub) claim") }
@@ -64,10 +65,9 @@ extension LoginService {
     }
 
     private static func checkServiceAccount(_ claims: JWTClaims, of caller: inout ProvenCaller) throws(LoginRefusal) {
-        guard let namespace = claims.text("/kubernetes.io/namespace"),
-            let name = claims.text("/kubernetes.io/serviceaccount/name"),
-            NameRules.same(caller.subject, "system:serviceaccount:\(namespace):\(name)")
-        else { throw LoginRefusal("the JWT is not the token of a service account") }
+        guard let (namespace, name) = claims.serviceAccount else {
+            throw LoginRefusal("the JWT is not the token of a service account")
+        }
         guard caller.role.namespaces.hasPattern(for: namespace) else { throw LoginRefusal("namespace not authorized") }
         guard caller.role.serviceAccounts.hasPattern(for: name) else {
             throw LoginRefusal("service account name not authorized")
@@ -80,6 +80,15 @@ extension LoginService {
 }
 
 extension LoginRefusal {
+    fileprivate static func of(_ refusal: JWTRefusal, hasKeys: Bool) -> LoginRefusal {
+        switch refusal {
+        case .criticalHeaders: .ofStranger("\(refusal)")
+        case .unknownSigner where !hasKeys: .ofStranger("the login method has no keys yet: its keys must be synced")
+        case .unknownSigner: .ofStranger("\(refusal): no key of the login method has signed the JWT")
+        case .otherIssuer, .neverExpires, .expired, .notYetValid, .malformedTime: LoginRefusal("\(refusal)")
+        }
+    }
+
     /// Vault's method for Kubernetes denies what the others call wrong.
     fileprivate func by(_ kind: LoginMethod.Kind) -> LoginRefusal {
         var refusal = self

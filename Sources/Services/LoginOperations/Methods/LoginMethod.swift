@@ -1,4 +1,5 @@
 package import KeyModel
+package import WebTokens
 import YAMLGuard
 
 /// A login method as people write it, in YAML or JSON:

@@ -3,6 +3,7 @@ import Addressing
 import KeyModel
 import StrictJSON
 import TimeFormats
+import WebTokens
 import YAMLGuard
 
 /// Reads the document of a login method. Documents are stored, so every later release must accept what this one does.

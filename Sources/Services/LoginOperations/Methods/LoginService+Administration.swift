@@ -3,6 +3,7 @@ import Audit
 package import KeyModel
 import KeyReplication
 package import ServiceCore
+import WebTokens
 
 /// The calls of administrators. They require `manageCredentials` for the whole placement, as credentials do.
 extension LoginService {

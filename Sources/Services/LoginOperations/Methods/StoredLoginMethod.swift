@@ -1,5 +1,6 @@
 package import KeyModel
 import ServiceCore
+package import WebTokens
 
 /// A login method of a tenant, with the keys that were fetched for it.
 package struct StoredLoginMethod: Sendable {

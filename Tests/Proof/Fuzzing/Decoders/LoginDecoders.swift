@@ -2,6 +2,7 @@ import HTTPFormats
 import KeyModel
 import LoginOperations
 import ServiceCore
+import WebTokens
 
 /// Tokens, JWTs, the files of login methods, and their stored rows.
 enum LoginDecoders {

@@ -67,7 +67,7 @@ package struct IssuerKey: Sendable {
     }
 
     /// All keys of a text in PEM.
-    static func all(inPEM text: String, algorithm: Algorithm?) throws(IssuerKeyError) -> [IssuerKey] {
+    package static func all(inPEM text: String, algorithm: Algorithm?) throws(IssuerKeyError) -> [IssuerKey] {
         let blocks = PEMText(repairing: Array(text.utf8)).blocks
         guard !blocks.isEmpty else {
             throw IssuerKeyError("expected a key that begins with -----BEGIN PUBLIC KEY-----")
@@ -91,6 +91,17 @@ package struct IssuerKey: Sendable {
             guard algorithm != nil else { throw IssuerKeyError("the key's alg is no supported signature algorithm") }
         }
         try self.init(try? Self.material(ofWebKey: webKey), id: webKey["kid"]?.text, algorithm: algorithm)
+    }
+
+    /// The key in PEM, which is the same for one key under any ID or algorithm.
+    package var pem: String {
+        switch material {
+        case .rsa(let key): key.pemRepresentation
+        case .p256(let key): key.pemRepresentation
+        case .p384(let key): key.pemRepresentation
+        case .p521(let key): key.pemRepresentation
+        case .ed25519(let key): key.pemRepresentation
+        }
     }
 
     func isValid(_ signature: [UInt8], of message: [UInt8]) async -> Bool {

@@ -2,11 +2,30 @@ import Sovereignty
 import StrictJSON
 import TextArmor
 
+/// Why a JWT is not accepted. The first two cases say that the JWT may be of anybody.
+package enum JWTRefusal: Error, Equatable, CustomStringConvertible {
+    case criticalHeaders, unknownSigner
+    case otherIssuer, neverExpires, expired, notYetValid
+    case malformedTime(claim: String)
+
+    /// The answers of logins contain these words. They quote nothing of the JWT.
+    package var description: String {
+        switch self {
+        case .criticalHeaders: "the JWT has critical headers, which are not supported"
+        case .unknownSigner: "error verifying token signature"
+        case .otherIssuer: "invalid issuer (iss) claim"
+        case .neverExpires: "the JWT has no expiration time (exp) claim"
+        case .expired: "invalid expiration time (exp) claim: token is expired"
+        case .notYetValid: "invalid not before (nbf) claim: token not yet valid"
+        case .malformedTime(let claim): "the \(claim) claim of the JWT is not a number"
+        }
+    }
+}
+
 /// A JWT in its compact form, which nobody has verified yet.
 package struct SignedJWT: Sendable {
     /// The issuer's clock may be ahead by so many seconds.
     private static let clockTolerance = 60.0
-    static let criticalHeadersRule = "the JWT has critical headers, which are not supported"
 
     private let header: JSON
     private let claims: JSON
@@ -28,27 +47,20 @@ package struct SignedJWT: Sendable {
         signedPart = parts[0] + [UInt8(ascii: ".")] + parts[1]
     }
 
-    var hasCriticalHeaders: Bool { header["crit"] != nil }
+    package var hasCriticalHeaders: Bool { header["crit"] != nil }
 
     /// Whether it has the form of a Kubernetes token, whoever has signed it.
-    var claimsServiceAccount: Bool { claims["kubernetes.io"] != nil }
+    package var claimsServiceAccount: Bool { claims["kubernetes.io"] != nil }
 
     /// The claims, if a key has signed them for the issuer and they are valid at `now`, in milliseconds since 1970.
-    func verified(by keys: [IssuerKey], issuer: String, now: Int64) async throws(LoginRefusal) -> JWTClaims {
-        guard !hasCriticalHeaders else { throw .ofStranger(Self.criticalHeadersRule) }
-        guard !keys.isEmpty else { throw .ofStranger("the login method has no keys yet: its keys must be synced") }
-        guard await isSigned(byOneOf: keys) else {
-            throw .ofStranger("error verifying token signature: no key of the login method has signed the JWT")
-        }
-        guard let named = claims["iss"]?.text, NameRules.same(named, issuer) else {
-            throw LoginRefusal("invalid issuer (iss) claim")
-        }
+    package func verified(by keys: [IssuerKey], issuer: String, now: Int64) async throws(JWTRefusal) -> JWTClaims {
+        guard !hasCriticalHeaders else { throw .criticalHeaders }
+        guard await isSigned(byOneOf: keys) else { throw .unknownSigner }
+        guard let named = claims["iss"]?.text, NameRules.same(named, issuer) else { throw .otherIssuer }
         let seconds = Double(now) / 1000
-        guard let end = try date(named: "exp") else { throw LoginRefusal("the JWT has no expiration time (exp) claim") }
-        guard seconds < end else { throw LoginRefusal("invalid expiration time (exp) claim: token is expired") }
-        if let start = try date(named: "nbf"), seconds + Self.clockTolerance < start {
-            throw LoginRefusal("invalid not before (nbf) claim: token not yet valid")
-        }
+        guard let end = try date(named: "exp") else { throw .neverExpires }
+        guard seconds < end else { throw .expired }
+        if let start = try date(named: "nbf"), seconds + Self.clockTolerance < start { throw .notYetValid }
         return JWTClaims(claims)
     }
 
@@ -61,10 +73,10 @@ package struct SignedJWT: Sendable {
         return false
     }
 
-    private func date(named name: String) throws(LoginRefusal) -> Double? {
+    private func date(named name: String) throws(JWTRefusal) -> Double? {
         guard let value = claims[name] else { return nil }
         guard case .number(let text) = value, let seconds = Double(text), seconds.isFinite else {
-            throw LoginRefusal("the \(name) claim of the JWT is not a number")
+            throw .malformedTime(claim: name)
         }
         return seconds
     }
@@ -83,16 +95,27 @@ package struct SignedJWT: Sendable {
 }
 
 /// The claims of a verified JWT.
-struct JWTClaims: Sendable {
+package struct JWTClaims: Sendable {
     private let json: JSON
 
     fileprivate init(_ json: JSON) { self.json = json }
 
+    /// The account for which Kubernetes has made the token. Nil unless the subject names the same account.
+    package var serviceAccount: (namespace: String, name: String)? {
+        guard let namespace = text("/kubernetes.io/namespace"), let name = text("/kubernetes.io/serviceaccount/name"),
+            let subject = text("sub"), NameRules.same(subject, "system:serviceaccount:\(namespace):\(name)")
+        else { return nil }
+        return (namespace, name)
+    }
+
+    /// Whether the JWT was made for this audience. Claims are compared as bytes, never by Unicode equivalence.
+    package func isMeant(for audience: String) -> Bool { values("aud").contains { NameRules.same($0, audience) } }
+
     /// The claim if it is a string that is not empty.
-    func text(_ name: String) -> String? { claim(name)?.text.flatMap { $0.isEmpty ? nil : $0 } }
+    package func text(_ name: String) -> String? { claim(name)?.text.flatMap { $0.isEmpty ? nil : $0 } }
 
     /// The claim, or each item if it is a list. Numbers and booleans count as they are written.
-    func values(_ name: String) -> [String] {
+    package func values(_ name: String) -> [String] {
         guard let claim = claim(name) else { return [] }
         var items = [claim]
         if case .array(let list) = claim { items = list }

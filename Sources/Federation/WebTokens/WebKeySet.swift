@@ -1,7 +1,10 @@
-import StrictJSON
+package import StrictJSON
 
 /// The keys of a JSON Web Key Set that verify signatures. As RFC 7517 asks, keys of other uses and types are skipped.
 package struct WebKeySet: Sendable {
+    /// The most keys for signatures that a set may have.
+    package static let keyLimit = 32
+    private static let storedBytesLimit = 32 << 10
     /// What a key needs to be read again. Certificates, which are much larger, are not stored.
     private static let storedMembers = ["kid", "kty", "alg", "crv", "n", "e", "x", "y"]
 
@@ -20,7 +23,7 @@ package struct WebKeySet: Sendable {
         try self.init(json)
     }
 
-    init(_ json: JSON) throws(IssuerKeyError) {
+    package init(_ json: JSON) throws(IssuerKeyError) {
         guard case .array(let items)? = json["keys"] else {
             throw IssuerKeyError("a JSON Web Key Set is an object with the list \"keys\"")
         }
@@ -34,16 +37,16 @@ package struct WebKeySet: Sendable {
             } catch {
                 problem = ": \(error)"
             }
-            guard usable.count <= LoginLimits.keysOfMethod else {
-                throw IssuerKeyError("a key set has at most \(LoginLimits.keysOfMethod) keys for signatures")
+            guard usable.count <= Self.keyLimit else {
+                throw IssuerKeyError("a key set has at most \(Self.keyLimit) keys for signatures")
             }
         }
         guard !usable.isEmpty else { throw IssuerKeyError("the key set has no usable key for signatures\(problem)") }
         usable.sort { $0.json.bytes.lexicographicallyPrecedes($1.json.bytes) }
         keys = usable.map(\.key)
         bytes = JSON(["keys": .array(usable.map(\.json))]).bytes
-        guard bytes.count <= LoginLimits.documentBytes else {
-            throw IssuerKeyError("the keys of a set have at most \(LoginLimits.documentBytes) bytes")
+        guard bytes.count <= Self.storedBytesLimit else {
+            throw IssuerKeyError("the keys of a set have at most \(Self.storedBytesLimit) bytes")
         }
     }
 
