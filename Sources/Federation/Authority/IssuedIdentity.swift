@@ -16,6 +16,7 @@ package struct IssuedIdentity: Sendable, CustomStringConvertible, CustomReflecta
     ///
     /// All files appear whole or none does. Refuses to overwrite unless `replacing`.
     package func save(to directory: IdentityDirectory, replacing: Bool = false) throws(LocatedError) {
+        try directory.checkMayChange()
         for path in directory.filePaths where !replacing && TextFile.exists(path) {
             throw LocatedError(path, "the file exists and is not overwritten")
         }

@@ -14,6 +14,7 @@ extension IdentityDirectory {
     /// A certificate request (PKCS #10) in PEM, for a new key. Until `install` each is for the same key, so that
     /// one whose answer was lost can be repeated.
     package func request(for identity: SPIFFEID) throws(LocatedError) -> String {
+        try checkMayChange()
         try PrivateFile.makeDirectory(path)
         if !TextFile.exists(pendingKeyPath) {
             try PrivateFile.write(P256.Signing.PrivateKey().pemRepresentation + "\n", to: pendingKeyPath)
@@ -41,7 +42,8 @@ extension IdentityDirectory {
     package func install(
         _ leaf: Certificate, trusting bundle: TrustBundle, source: String
     ) throws(LocatedError) -> CertificateSummary {
-        try DirectoryMutex.hold(path) { () throws(LocatedError) in
+        try checkMayChange()
+        return try DirectoryMutex.hold(path) { () throws(LocatedError) in
             let summary = CertificateSummary(leaf)
             guard let identity = summary.identity, !summary.isAuthority else {
                 throw LocatedError(
@@ -91,6 +93,7 @@ extension IdentityDirectory {
     /// Leaves a file alone that says the same: plugins connect anew whenever one changes.
     private func write(_ bundle: TrustBundle) throws(LocatedError) {
         guard (try? TrustBundle(path: authorityPath)) != bundle else { return }
+        try checkMayChange()
         try PrivateFile.write(try bundle.pem(), to: authorityPath, mode: 0o644, replacing: true)
     }
 

@@ -1,19 +1,24 @@
 package import Files
 
-/// Where an identity lies on disk: `ca.pem`, `cert.pem`, `key.pem`.
+/// Where an identity lies on disk. `CertificateFolder` has the names of its files.
 package struct IdentityDirectory: Sendable, Hashable {
     package let path: String
 
     package init(_ path: String) { self.path = path }
 
-    package var authorityPath: String { "\(path)/ca.pem" }
-    package var certificatePath: String { "\(path)/cert.pem" }
-    package var keyPath: String { "\(path)/key.pem" }
+    private var folder: CertificateFolder { CertificateFolder(path) }
 
-    package var filePaths: [String] { [authorityPath, certificatePath, keyPath] }
+    package var authorityPath: String { folder.authorityPath }
+    package var certificatePath: String { folder.certificatePath }
+    package var keyPath: String { folder.keyPath }
+
+    package var filePaths: [String] { folder.filePaths }
 
     /// Whether all three files are there.
     package var isComplete: Bool { filePaths.allSatisfy(TextFile.exists) }
+
+    /// Throws if the files are not Claviger's to write.
+    package func checkMayChange() throws(LocatedError) { try folder.checkMayChange() }
 
     /// What the certificate says.
     package func summary() throws(LocatedError) -> CertificateSummary { try CertificateSummary(path: certificatePath) }

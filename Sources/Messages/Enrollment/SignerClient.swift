@@ -46,6 +46,7 @@ package struct SignerClient: Sendable {
     ///   - jurisdictions: whose signers are believed beside those of the certificate's own scope and of all. A signer
     ///     says whom to trust, so a foreign one must not be taken for it.
     package func renew(onlyIfDue: Bool, jurisdictions: [String] = []) async throws -> Bool {
+        try await onThread { try directory.checkMayChange() }
         let material = try await onThread { try IdentityMaterial(reading: directory) }
         let leaf = try material.leaf()
         let trusted = try material.bundle()

@@ -18,6 +18,7 @@ extension IdentityDirectory {
     /// Renews the certificate without a signer. With no `names` it keeps the present ones, and without `days` the
     /// present lifetime.
     package func renew(byAuthorityIn authority: String, hostNames names: HostNames, days: Int?) throws {
+        try checkMayChange()
         let issuer = try CertificateAuthority.load(option: authority)
         let former = try CertificateFile.read(certificatePath)[0]
         let leaf = try issuer.renew(former, hostNames: names.isEmpty ? nil : names, days: days)

@@ -1,4 +1,5 @@
 import Bytes
+import Files
 import KMIPClient
 import KeyCrypto
 import NIOCore
@@ -202,8 +203,9 @@ extension KMIPKeyService {
     }
 
     private func tlsContext() throws(SealError) -> TLSContext {
-        let certificate = kmip.certificateFile ?? "\(owner.identity)/cert.pem"
-        let privateKey = kmip.keyFile ?? "\(owner.identity)/key.pem"
+        let own = CertificateFolder(owner.identity)
+        let certificate = kmip.certificateFile ?? own.certificatePath
+        let privateKey = kmip.keyFile ?? own.keyPath
         func read(_ path: String) throws -> PEMText {
             try RegularFile.check(path)
             return try PEMText(file: path)

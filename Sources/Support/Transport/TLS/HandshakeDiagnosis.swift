@@ -1,3 +1,4 @@
+import Files
 import Glibc
 package import NIOCore
 import NIOPosix
@@ -14,7 +15,7 @@ package struct HandshakeDiagnosis: Sendable {
 
     package init(_ credentials: TLSCredentials) {
         own = credentials.term
-        authorityFile = credentials.trustSource ?? credentials.directory.map { "\($0)/ca.pem" } ?? ""
+        authorityFile = credentials.trustSource ?? credentials.folder?.authorityPath ?? ""
         authoritiesEnd = credentials.trustRoots.map { Int64($0.notValidAfter) }.max() ?? .max
     }
 

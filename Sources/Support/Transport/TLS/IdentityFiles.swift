@@ -1,3 +1,4 @@
+import Files
 import Glibc
 
 /// The versions of the three files of an identity directory. Two values differ if any of the files has changed.
@@ -16,9 +17,9 @@ package struct IdentityFiles: Hashable, Sendable {
     /// Returns nil while a file is missing or inaccessible, as in the middle of a renewal.
     package init?(directory: String) {
         self.directory = directory
-        for name in ["ca.pem", "cert.pem", "key.pem"] {
+        for path in CertificateFolder(directory).filePaths {
             var status = stat()
-            guard stat("\(directory)/\(name)", &status) == 0 else { return nil }
+            guard stat(path, &status) == 0 else { return nil }
             versions.append(
                 Version(
                     device: UInt64(status.st_dev), inode: UInt64(status.st_ino), size: Int(status.st_size),

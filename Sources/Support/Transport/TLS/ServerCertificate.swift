@@ -1,7 +1,8 @@
+import Files
 import FoundationEssentials
 import NIOSSL
 
-/// The `cert.pem` and `key.pem` of a server whose clients check its host name. Any authority may have issued it.
+/// The certificate and the key of a server whose clients check its host name. Any authority may have issued it.
 package struct ServerCertificate: Equatable, Sendable {
     private let directory: String
     private let chain: [NIOSSLCertificate]
@@ -10,17 +11,18 @@ package struct ServerCertificate: Equatable, Sendable {
     /// Throws unless the certificate is valid now and belongs to the key. An error names the file and its problem.
     package init(directory: String) throws(TransportError) {
         self.directory = directory
-        chain = try TLSCredentials.read("\(directory)/cert.pem", expecting: "a certificate") {
+        let folder = CertificateFolder(directory)
+        chain = try TLSCredentials.read(folder.certificatePath, expecting: "a certificate") {
             try NIOSSLCertificate.all(inPEM: $0)
         }
-        privateKey = try TLSCredentials.read("\(directory)/key.pem", expecting: "a private key without a passphrase") {
+        privateKey = try TLSCredentials.read(folder.keyPath, expecting: "a private key without a passphrase") {
             try NIOSSLPrivateKey(bytes: $0, format: .pem)
         }
         let term = credentials.term
         let now = Int64(Date().timeIntervalSince1970)
         guard term.begins <= now, now < term.ends else {
             throw TransportError(
-                "\(directory)/cert.pem: the certificate is valid from \(CertificateTerm.text(term.begins)) to "
+                "\(folder.certificatePath): the certificate is valid from \(CertificateTerm.text(term.begins)) to "
                     + "\(CertificateTerm.text(term.ends)): install a current one")
         }
         _ = try credentials.serverContext()

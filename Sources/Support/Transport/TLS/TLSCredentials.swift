@@ -19,7 +19,11 @@ package struct TLSCredentials: Sendable {
     /// identity needs no restart. Nil means that the credentials never change.
     package var files: IdentityFiles?
     /// The identity directory that messages name, if there is one.
-    package var directory: String?
+    package var directory: String? {
+        get { folder?.path }
+        set { folder = newValue.map(CertificateFolder.init) }
+    }
+    private(set) var folder: CertificateFolder?
     /// Where the trust roots come from, if they are not those of the identity directory.
     var trustSource: String?
 
@@ -29,21 +33,22 @@ package struct TLSCredentials: Sendable {
         self.privateKey = privateKey
     }
 
-    /// Reads `ca.pem`, `cert.pem` and `key.pem` of an identity directory. An error names the file and its problem.
+    /// Reads the three files of an identity directory. An error names the file and its problem.
     package init(directory: String) throws(TransportError) {
         files = IdentityFiles(directory: directory)
-        self.directory = directory
-        trustRoots = try Self.read("\(directory)/ca.pem", expecting: "a certificate") {
+        let folder = CertificateFolder(directory)
+        self.folder = folder
+        trustRoots = try Self.read(folder.authorityPath, expecting: "a certificate") {
             try NIOSSLCertificate.all(inPEM: $0)
         }
-        chain = try Self.read("\(directory)/cert.pem", expecting: "a certificate") {
+        chain = try Self.read(folder.certificatePath, expecting: "a certificate") {
             try NIOSSLCertificate.all(inPEM: $0)
         }
-        privateKey = try Self.read("\(directory)/key.pem", expecting: "a private key without a passphrase") {
+        privateKey = try Self.read(folder.keyPath, expecting: "a private key without a passphrase") {
             try NIOSSLPrivateKey(bytes: $0, format: .pem)
         }
         guard let leaf = chain.first, PeerCertificate.uri(of: leaf) != nil else {
-            throw TransportError("\(directory)/cert.pem: \(ConnectionFailure.Cause.certificateNameless)")
+            throw TransportError("\(folder.certificatePath): \(ConnectionFailure.Cause.certificateNameless)")
         }
     }
 
@@ -90,7 +95,7 @@ package struct TLSCredentials: Sendable {
     /// The validity period of the certificate.
     package var term: CertificateTerm {
         CertificateTerm(
-            file: directory.map { "\($0)/cert.pem" } ?? "", begins: chain.first.map { Int64($0.notValidBefore) } ?? 0,
+            file: folder?.certificatePath ?? "", begins: chain.first.map { Int64($0.notValidBefore) } ?? 0,
             ends: chain.first.map { Int64($0.notValidAfter) } ?? .max)
     }
 
@@ -161,7 +166,7 @@ package struct TLSCredentials: Sendable {
             configuration.trustRoots = trustsSystem ? .default : .certificates(try trustRoots.map(TrustAnchor.make))
             return try NIOSSLContext(configuration: configuration)
         } catch NIOSSLError.failedToLoadCertificate {
-            let prefix = directory.map { "\($0)/cert.pem: " } ?? ""
+            let prefix = folder.map { "\($0.certificatePath): " } ?? ""
             throw TransportError(
                 "\(prefix)TLS cannot use this certificate: install the one that was issued for the key, and not its "
                     + "authority's")
@@ -169,7 +174,7 @@ package struct TLSCredentials: Sendable {
             // The key was already parsed, so a failure to load it means that it does not match the certificate.
             var isKeyMismatch = TLSErrorCodes(error).isKeyMismatch
             if case NIOSSLError.failedToLoadPrivateKey = error { isKeyMismatch = true }
-            let prefix = directory.map { "\($0)/key.pem: " } ?? ""
+            let prefix = folder.map { "\($0.keyPath): " } ?? ""
             throw TransportError(
                 isKeyMismatch ? "\(prefix)the key does not belong to the certificate" : "cannot set up TLS: \(error)")
         }

@@ -1,4 +1,5 @@
 package import ClientAPI
+import Files
 package import Identity
 package import NIOCore
 package import Topology
@@ -16,6 +17,10 @@ extension FailoverClient {
         warnsOfUnconfirmed: Bool = true
     ) async throws -> FailoverClient {
         guard identity.isComplete else {
+            guard !CertificateFolder(identity.path).isKubernetesSecret else {
+                throw CommandFailure(
+                    "\(identity.path): there is no identity with ca.crt, tls.crt and tls.key; add what the Secret lacks")
+            }
             throw CommandFailure(
                 "\(identity.path): there is no identity with ca.pem, cert.pem and key.pem; see 'claviger ca issue'")
         }

@@ -9,7 +9,7 @@ import Transport
 package struct CollectorTLS {
     /// A PEM file; nil for the system's authorities.
     let authorities: String?
-    /// A directory with cert.pem and key.pem.
+    /// A directory with a certificate and its key.
     let identity: String?
 
     package init(authorities: String?, identity: String?) {
@@ -24,12 +24,13 @@ package struct CollectorTLS {
             configuration.trustRoots = .certificates(try Self.read(authorities, NIOSSLCertificate.fromPEMBytes))
         }
         guard let identity else { return try NIOSSLContext(configuration: configuration) }
-        let chain = try Self.read("\(identity)/cert.pem", NIOSSLCertificate.fromPEMBytes)
+        let folder = CertificateFolder(identity)
+        let chain = try Self.read(folder.certificatePath, NIOSSLCertificate.fromPEMBytes)
         configuration.certificateChain = chain.map { .certificate($0) }
         configuration.privateKey = .privateKey(
-            try Self.read("\(identity)/key.pem") { try NIOSSLPrivateKey(bytes: $0, format: .pem) })
+            try Self.read(folder.keyPath) { try NIOSSLPrivateKey(bytes: $0, format: .pem) })
         guard let context = try? NIOSSLContext(configuration: configuration) else {
-            throw LocatedError(identity, "key.pem is not the key of the first certificate in cert.pem")
+            throw LocatedError(identity, "\(folder.keyName) is not the key of the first certificate in \(folder.certificateName)")
         }
         return context
     }

@@ -39,6 +39,7 @@ package struct NodeJoin {
         guard replaces || !isJoined else {
             return "the node has already joined; use --replace to generate a new key"
         }
+        try directory.checkMayChange()
         guard replaces || !TextFile.exists(directory.keyPath) || TextFile.exists(directory.pendingKeyPath) else {
             throw LocatedError(directory.keyPath, "the file exists and is not overwritten without --replace")
         }
