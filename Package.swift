@@ -98,7 +98,7 @@ let package = Package(
 
         .target(
             name: "Authority",
-            dependencies: ["Bytes", "Files", "Identity", "TextArmor", "Topology", asn1, crypto, x509]),
+            dependencies: ["Bytes", "Files", "Identity", "Sovereignty", "TextArmor", "Topology", asn1, crypto, x509]),
         .target(
             name: "Identity",
             dependencies: [
@@ -327,8 +327,8 @@ let package = Package(
                 "Files", "HistoryMessages", "Identity", "KeyModel", "KeyOperations", "KeyReplication",
                 "LeaseOperations", "LoginOperations", "MetricsPort", "MountOperations", "PolicyText", "ProtobufWriting",
                 "Raft", "RecoveryOperations", "RemnantOperations", "SecretOperations", "ServiceCore", "Serving",
-                "Sovereignty", "StrictJSON", "Telemetry", "TransitOperations", "Transport", "UnaryGRPC", "Verification",
-                "WebTokens", deque, nio, protobuf,
+                "Sovereignty", "StrictJSON", "Telemetry", "Topology", "TransitOperations", "Transport", "UnaryGRPC",
+                "Verification", "WebTokens", deque, nio, protobuf,
             ]),
         .target(
             name: "Serving",
@@ -397,8 +397,9 @@ let package = Package(
         .target(
             name: "Signer",
             dependencies: [
-                "Addressing", "Authority", "ClientAPI", "Enrollment", "Files", "Identity", "Telemetry", "Topology",
-                "Transport", "UnaryGRPC", asn1, logging, nio, nioPosix, protobuf, x509,
+                "Addressing", "Authority", "ClientAPI", "Enrollment", "Files", "Identity", "Sovereignty", "Telemetry",
+                "Topology", "Transport", "UnaryGRPC", "WebTokens", "YAMLGuard", asn1, logging, nio, nioPosix, protobuf,
+                x509,
             ]),
 
         // MARK: Sources/Tools
@@ -431,7 +432,7 @@ let package = Package(
             name: "CertificateJobs",
             dependencies: [
                 "Addressing", "Administration", "Authority", "ClientAPI", "Compliance", "Enrollment", "Files",
-                "Identity", "KeyModel", "ProgramSupport", "Topology", nio,
+                "Identity", "KeyModel", "ProgramSupport", "Retrying", "Telemetry", "Topology", logging, nio,
             ]),
         .target(
             name: "ConsoleServer",
@@ -461,7 +462,9 @@ let package = Package(
             ]),
         .target(
             name: "KubernetesSetup",
-            dependencies: ["Addressing", "Authority", "Bytes", "Files", "Identity", "Sovereignty", "Topology", crypto]),
+            dependencies: [
+                "Addressing", "Authority", "Bytes", "Files", "Identity", "Sovereignty", "Topology", crypto, x509,
+            ]),
         .target(
             name: "KubernetesStorage",
             dependencies: [
@@ -839,6 +842,11 @@ let package = Package(
                 "AccessOperations", "Audit", "Cluster", "EpochOperations", "FederationOperations", "KeyCrypto",
                 "KeyModel", "KeyOperations", "KeyReplication", "Raft", "ServiceCore", "ServiceHarness", "TestSupport",
                 "TraceContext",
+            ]),
+        .testTarget(
+            name: "SignerTests",
+            dependencies: [
+                "Enrollment", "Files", "Identity", "Signer", "TestSupport", "Topology", "UnaryGRPC", crypto,
             ]),
         .testTarget(
             name: "SimulationTests",

@@ -201,7 +201,10 @@ def test_the_errors_page_has_exactly_the_grpc_statuses_with_the_codes_that_clien
 @pytest.mark.parametrize(
     ("heading", "declarations"),
     [
-        ("Errors of the signer", ["class SignerHandler", "struct RenewalCheck"]),
+        (
+            "Errors of the signer",
+            ["class SignerHandler", "struct RenewalCheck", "struct Enroller", "struct EnrollmentCheck"],
+        ),
         ("Errors of seal commands", ["struct SealHandler"]),
     ],
 )

@@ -6,7 +6,6 @@ import FoundationEssentials
 import Identity
 import Logging
 import NIOCore
-import NIOPosix
 import SwiftASN1
 import SwiftProtobuf
 import Synchronization
@@ -19,15 +18,15 @@ import X509
 final class SignerHandler: AsyncUnaryService {
     let methods = SignerMethod.allCases.map(\.path)
     private let served: ServedAuthority
-    private let nodes: [ClientEndpoint]
-    private let days: Int
+    private let settings: SignerSettings
+    private let enroller: Enroller?
     private let logger: Logger
     private let told = Mutex(EventThrottle<String>())
 
-    init(served: ServedAuthority, nodes: [ClientEndpoint], days: Int, logger: Logger) {
+    init(served: ServedAuthority, settings: SignerSettings, enroller: Enroller?, logger: Logger) {
         self.served = served
-        self.nodes = nodes
-        self.days = days
+        self.settings = settings
+        self.enroller = enroller
         self.logger = logger
     }
 
@@ -39,7 +38,7 @@ final class SignerHandler: AsyncUnaryService {
             throw status
         } catch {
             logRefusal("\(error)", from: call.peer.source)
-            throw GRPCStatus(.internal, "the signer cannot use its authority; see its log for the reason")
+            throw GRPCStatus(.internal, "the signer cannot use its authority or its state; see its log for the reason")
         }
     }
 
@@ -50,27 +49,59 @@ final class SignerHandler: AsyncUnaryService {
     }
 
     private func answer(_ call: UnaryCall) async throws -> Claviger_V1_SignerResponse {
-        let state = try await NIOThreadPool.singleton.runIfActive { [served] in try served.reload() }
-        let method = SignerMethod.allCases[call.methodIndex]
-        let leaf =
-            switch method {
-            case .join: try await join(call, at: state.authority)
-            case .renew: try await renew(Self.certificate(of: call), state)
-            case .getAuthorities: try Self.certificate(of: call)
-            }
-        let summary = CertificateSummary(leaf)
-        guard let identity = summary.identity else { throw GRPCStatus(.unauthenticated, "a SPIFFE ID is required") }
+        let state = try await onThread { [served] in try served.reload() }
+        let identity: SPIFFEID?
+        var issued: Certificate?
+        switch SignerMethod.allCases[call.methodIndex] {
+        case .join:
+            let leaf = try await join(call, at: state.authority)
+            log("certificate issued for a token", leaf, to: call)
+            identity = CertificateSummary(leaf).identity
+            issued = leaf
+        case .renew:
+            let leaf = try await renew(Self.certificate(of: call), state)
+            log("certificate renewed", leaf, to: call)
+            identity = CertificateSummary(leaf).identity
+            issued = leaf
+        case .enroll:
+            let outcome = try await enroll(call, state)
+            if let leaf = outcome.certificate { log("certificate enrolled", leaf, to: call, caller: outcome.caller) }
+            identity = outcome.identity
+            issued = outcome.certificate
+        case .getAuthorities:
+            identity = CertificateSummary(try Self.certificate(of: call)).identity
+        }
+        guard let identity else { throw GRPCStatus(.unauthenticated, "a SPIFFE ID is required") }
         var answer = Claviger_V1_SignerResponse()
         answer.authorities = try state.authority.bundle(for: identity).pem()
-        guard method != .getAuthorities else { return answer }
-        answer.certificate = try CertificateFile.pem([leaf])
-        logger.notice(
-            method == .join ? "certificate issued for a token" : "certificate renewed",
-            metadata: [
-                "identity": "\(identity)", "fingerprint": "\(summary.key)", LogKey.address: "\(call.peer.source)",
-                "ends": "\(summary.notAfter.timestampText)",
-            ])
+        if let issued { answer.certificate = try CertificateFile.pem([issued]) }
         return answer
+    }
+
+    private func log(
+        _ event: Logger.Message, _ leaf: Certificate, to call: UnaryCall, caller: SignerCallers.Caller? = nil
+    ) {
+        let summary = CertificateSummary(leaf)
+        var metadata: Logger.Metadata = [
+            "identity": "\(summary.identity?.uri ?? "")", "fingerprint": "\(summary.key)",
+            LogKey.address: "\(call.peer.source)", "ends": "\(summary.notAfter.timestampText)",
+        ]
+        if let caller { metadata["caller"] = "\(caller)" }
+        logger.notice(event, metadata: metadata)
+    }
+
+    private static func request<Request: SwiftProtobuf.Message>(of call: UnaryCall) throws(GRPCStatus) -> Request {
+        guard let request = try? Request(serializedBytes: Array(call.message.readableBytesView)) else {
+            throw GRPCStatus(.invalidArgument, "the request cannot be decoded")
+        }
+        return request
+    }
+
+    private func enroll(_ call: UnaryCall, _ state: ServedAuthority.State) async throws -> Enroller.Outcome {
+        guard let enroller else {
+            throw GRPCStatus(.failedPrecondition, "the signer runs without --callers, so it enrolls nobody")
+        }
+        return try await enroller.enroll(Self.request(of: call), at: state)
     }
 
     private static func certificate(of call: UnaryCall) throws(GRPCStatus) -> Certificate {
@@ -81,16 +112,16 @@ final class SignerHandler: AsyncUnaryService {
     }
 
     private func join(_ call: UnaryCall, at authority: CertificateAuthority) async throws -> Certificate {
-        guard let request = try? Claviger_V1_JoinRequest(serializedBytes: Array(call.message.readableBytesView)) else {
-            throw GRPCStatus(.invalidArgument, "the request cannot be decoded")
-        }
+        let request: Claviger_V1_JoinRequest = try Self.request(of: call)
         do {
-            return try await NIOThreadPool.singleton.runIfActive { [served, days] in
-                try JoinTokenStore(authority: served.directory).redeem(
-                    Array(request.secret), request: request.certificateRequest, at: authority, days: days)
+            return try await onThread { [self] in
+                try JoinTokenStore(authority: settings.stateDirectory).redeem(
+                    Array(request.secret), request: request.certificateRequest, at: authority, days: settings.days,
+                    willIssue: pin)
             }
         } catch let failure as JoinTokenStore.Failure {
-            let advice = "create a new token with 'claviger node add'"
+            let option = settings.stateDirectory == settings.authority ? "" : " --state"
+            let advice = "create a new token with 'claviger node add\(option)'"
             switch failure {
             case .unknown: throw GRPCStatus(.unauthenticated, "the token is unknown; \(advice)")
             case .expired: throw GRPCStatus(.unauthenticated, "the token has expired after one hour; \(advice)")
@@ -103,23 +134,33 @@ final class SignerHandler: AsyncUnaryService {
         }
     }
 
+    /// An operator has made the token for this node, so its key replaces a pinned one.
+    private func pin(_ joined: CertificateSummary) throws(LocatedError) {
+        guard let node = joined.identity?.nodeName else { return }
+        do {
+            try NodePinStore(state: settings.stateDirectory).assign(node, to: joined.key)
+        } catch {
+            // A signer that enrolls nobody reads no pin, and may have the right to write only its tokens.
+            guard enroller == nil else { throw error }
+            logger.warning("the node's key is not pinned", metadata: [LogKey.errorReason: "\(error)"])
+        }
+    }
+
     private func renew(_ former: Certificate, _ state: ServedAuthority.State) async throws -> Certificate {
         let renewed: Certificate
         do throws(LocatedError) {
-            renewed = try state.authority.renew(former, longest: days)
+            renewed = try state.authority.renew(former, longest: settings.days)
         } catch {
             throw GRPCStatus(.permissionDenied, "\(error)")
         }
-        guard !nodes.isEmpty else {
+        guard !settings.nodes.isEmpty else {
             throw GRPCStatus(
                 .failedPrecondition, "the signer runs without --endpoint, so it cannot get the revocation list")
         }
-        var configuration = ClientConfiguration(endpoints: nodes, credentials: state.credentials)
-        configuration.trustDomain = state.authority.trustDomain
-        let client = try await FailoverClient(configuration, defaultTimeout: .seconds(3))
-        let refusal = await RenewalCheck(former: former, authority: state.authority, client: client).refusal()
-        await client.close()
-        if let refusal { throw refusal }
+        let report = try await FederationProbe.using(settings.nodes, as: state) { await $0.report() }
+        if let refusal = RenewalCheck(former: former, authority: state.authority).refusal(given: report) {
+            throw refusal
+        }
         return renewed
     }
 }

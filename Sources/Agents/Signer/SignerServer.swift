@@ -1,6 +1,5 @@
 package import Addressing
 import Authority
-package import ClientAPI
 import Files
 import FoundationEssentials
 import Identity
@@ -13,17 +12,24 @@ import Topology
 import Transport
 import UnaryGRPC
 
-/// An authority on the network: it gives nodes their first certificate for a token, and renews certificates.
+/// An authority on the network: it gives nodes, pods and machines their first certificates, and renews certificates.
 package final class SignerServer: Sendable {
     private let authority: ServedAuthority
+    private let enroller: Enroller?
     private let server: UnaryServer
     private let logger: Logger
 
-    /// - Parameters:
-    ///   - nodes: who is asked before a renewal; without any, nothing is renewed.
-    ///   - days: the term of first certificates, and the longest of renewed ones.
-    package init(directory: String, nodes: [ClientEndpoint], days: Int, logger: Logger) throws {
-        authority = try ServedAuthority(directory)
+    /// How often a signer that enrolls asks the nodes for what it must know when they are away.
+    private static let memoryInterval = Duration.seconds(30)
+
+    package init(_ settings: SignerSettings, logger: Logger) throws {
+        authority = try ServedAuthority(settings.authority)
+        let trustDomain = authority.current.authority.trustDomain
+        enroller = try settings.callers.map { path in
+            Enroller(
+                callers: try FollowedCallers(path: path, trustDomain: trustDomain),
+                memory: try FederationMemory(settings), days: settings.days)
+        }
         self.logger = logger
         // Anybody may connect, so nobody may stay.
         var limits = UnaryServerConfiguration()
@@ -32,7 +38,7 @@ package final class SignerServer: Sendable {
         limits.maximumMessageBytes = 16 << 10
         limits.idleTimeout = .seconds(5)
         limits.maximumAge = .seconds(30)
-        let handler = SignerHandler(served: authority, nodes: nodes, days: days, logger: logger)
+        let handler = SignerHandler(served: authority, settings: settings, enroller: enroller, logger: logger)
         server = UnaryServer(
             services: [AsyncUnaryAdapter(handler, limit: 32)], configuration: limits,
             group: MultiThreadedEventLoopGroup.singleton,
@@ -47,8 +53,42 @@ package final class SignerServer: Sendable {
             .port ?? address.port
     }
 
-    /// Follows the authority's files until cancelled; then lets running calls finish.
+    /// Follows its files and the federation until cancelled; then lets running calls finish.
     package func run() async {
+        await withDiscardingTaskGroup { group in
+            if let enroller {
+                group.addTask { await self.follow(enroller.callers) }
+                group.addTask { await self.refresh(enroller.memory) }
+            }
+            await followAuthority()
+        }
+        await server.shutdown()
+    }
+
+    private func follow(_ callers: FollowedCallers) async {
+        while (try? await Task.sleep(for: .seconds(1))) != nil {
+            do {
+                if try await onThread({ try callers.reload() }) { logger.notice("new callers in force") }
+            } catch {
+                guard !Task.isCancelled else { return }
+                logger.error(
+                    "new callers refused; the former ones stay in force", metadata: [LogKey.errorReason: "\(error)"])
+            }
+        }
+    }
+
+    private func refresh(_ memory: FederationMemory) async {
+        repeat {
+            do {
+                _ = try await memory.refresh(as: authority.current, pinning: true)
+            } catch {
+                guard !Task.isCancelled else { return }
+                logger.error("the signer's state cannot be kept", metadata: [LogKey.errorReason: "\(error)"])
+            }
+        } while (try? await Task.sleep(for: Self.memoryInterval)) != nil
+    }
+
+    private func followAuthority() async {
         var told = EventThrottle<String>()
         while (try? await Task.sleep(for: .seconds(1))) != nil {
             do {
@@ -59,7 +99,6 @@ package final class SignerServer: Sendable {
                 logger.error("the authority cannot be used", metadata: [LogKey.errorReason: "\(error)"])
             }
         }
-        await server.shutdown()
     }
 }
 
@@ -80,7 +119,7 @@ final class ServedAuthority: Sendable {
         }
     }
 
-    let directory: String
+    private let directory: String
     private let state: Mutex<State>
 
     init(_ directory: String) throws {

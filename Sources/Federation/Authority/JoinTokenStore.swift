@@ -53,8 +53,12 @@ package struct JoinTokenStore: Sendable {
 
     /// The one certificate of a token, which is on disk before anybody sees it. A request for the same key gets it
     /// again, for the first answer may have been lost.
+    ///
+    /// - Parameter willIssue: sees the certificate before the token is spent, and never for a repeated request. If it
+    ///   throws, the token stays unused.
     package func redeem(
-        _ secret: [UInt8], request pem: String, at authority: CertificateAuthority, days: Int, now: Date = Date()
+        _ secret: [UInt8], request pem: String, at authority: CertificateAuthority, days: Int, now: Date = Date(),
+        willIssue: (CertificateSummary) throws(LocatedError) -> Void = { _ in }
     ) throws(Failure) -> Certificate {
         let file = file(of: secret)
         let outcome: Result<Certificate, Failure>
@@ -76,6 +80,7 @@ package struct JoinTokenStore: Sendable {
                 }
                 let hostNames = try HostNames(dns: record.dns ?? [], addresses: record.addresses ?? [])
                 let certificate = try authority.sign(key, as: identity, hostNames: hostNames, days: days, now: now)
+                try willIssue(CertificateSummary(certificate))
                 record.certificate = try CertificateFile.pem([certificate])
                 try write(record, to: file)
                 return .success(certificate)
@@ -84,6 +89,13 @@ package struct JoinTokenStore: Sendable {
             throw .signer(error)
         }
         return try outcome.get()
+    }
+
+    /// The certificates of the used tokens whose records are still there.
+    package func redeemed() -> [CertificateSummary] {
+        let names = (try? FileManager.default.contentsOfDirectory(atPath: path)) ?? []
+        let certificates = names.compactMap { try? read("\(path)/\($0)").certificate }
+        return certificates.compactMap { try? CertificateSummary(pem: $0, path: path) }
     }
 
     private func file(of secret: [UInt8]) -> String { "\(path)/\(Hexadecimal.encode(SHA256.hash(data: secret)))" }

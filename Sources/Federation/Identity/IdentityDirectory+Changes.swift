@@ -12,14 +12,15 @@ extension IdentityDirectory {
     package var pendingKeyPath: String { "\(path)/pending-key.pem" }
 
     /// A certificate request (PKCS #10) in PEM, for a new key. Until `install` each is for the same key, so that
-    /// one whose answer was lost can be repeated.
-    package func request(for identity: SPIFFEID) throws(LocatedError) -> String {
+    /// one whose answer was lost can be repeated. With `keepingKey`, it is for the present key if there is one.
+    package func request(for identity: SPIFFEID, keepingKey: Bool = false) throws(LocatedError) -> String {
         try checkMayChange()
         try PrivateFile.makeDirectory(path)
-        if !TextFile.exists(pendingKeyPath) {
-            try PrivateFile.write(P256.Signing.PrivateKey().pemRepresentation + "\n", to: pendingKeyPath)
+        let file = keepingKey && TextFile.exists(keyPath) ? keyPath : pendingKeyPath
+        if !TextFile.exists(file) {
+            try PrivateFile.write(P256.Signing.PrivateKey().pemRepresentation + "\n", to: file)
         }
-        let key = try Self.key(at: pendingKeyPath).key
+        let key = try Self.key(at: file).key
         do {
             let names = try Certificate.Extensions {
                 SubjectAlternativeNames([.uniformResourceIdentifier(identity.uri)])

@@ -1,4 +1,6 @@
 package import Files
+import FoundationEssentials
+package import Topology
 
 /// Where an identity lies on disk. `CertificateFolder` has the names of its files.
 package struct IdentityDirectory: Sendable, Hashable {
@@ -16,6 +18,11 @@ package struct IdentityDirectory: Sendable, Hashable {
 
     /// Whether all three files are there.
     package var isComplete: Bool { filePaths.allSatisfy(TextFile.exists) }
+
+    /// Whether the files fit together, and are those of this name now.
+    package func isValid(as identity: SPIFFEID) -> Bool {
+        (try? IdentityMaterial(reading: self).check(expecting: identity)) != nil
+    }
 
     /// Throws if the files are not Claviger's to write.
     package func checkMayChange() throws(LocatedError) { try folder.checkMayChange() }

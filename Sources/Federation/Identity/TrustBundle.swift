@@ -79,7 +79,7 @@ package struct TrustBundle: Sendable, Equatable {
 /// The name of a public key: `sha256:` and the hash of its SubjectPublicKeyInfo (RFC 7469, section 2.4). The hash of a
 /// certificate would not do: its holder can change an ECDSA signature into another valid one.
 package enum KeyFingerprint {
-    static let prefix = "sha256:"
+    package static let prefix = "sha256:"
 
     /// Of a SubjectPublicKeyInfo in DER.
     package static func of(der: [UInt8]) -> String { prefix + Hexadecimal.encode(SHA256.hash(data: der)) }

@@ -15,6 +15,7 @@ package enum SignerMethod: String, CaseIterable, Sendable {
     case join = "Join"
     case renew = "Renew"
     case getAuthorities = "GetAuthorities"
+    case enroll = "Enroll"
 
     package var path: String { "/claviger.v1.SignerService/\(rawValue)" }
 }
@@ -22,8 +23,8 @@ package enum SignerMethod: String, CaseIterable, Sendable {
 /// Gets the certificates of an identity directory from a signer.
 package struct SignerClient: Sendable {
     private let address: HostPort
-    private let directory: IdentityDirectory
-    private var source: String { "the signer at \(address)" }
+    let directory: IdentityDirectory
+    var source: String { "the signer at \(address)" }
 
     package init(_ address: HostPort, for directory: IdentityDirectory) {
         self.address = address
@@ -56,10 +57,7 @@ package struct SignerClient: Sendable {
             throw LocatedError(directory.certificatePath, "\(problem); a signer renews only valid certificates")
         }
         let own = trusted.issuer(of: leaf)
-        let believed = trusted.filter {
-            $0.scope == own?.scope || $0.scope.coversNode(under: jurisdictions)
-                || $0.scope == .callers && own?.scope == .federation && identity.nodeName == nil
-        }
+        let believed = Self.signers(in: trusted, believedBy: leaf, jurisdictions: jurisdictions)
         let credentials = try TLSCredentials(
             caPEM: Array(believed.pem().utf8), certificatePEM: Array(material.certificates.utf8),
             keyPEM: Array(material.privateKey.utf8))
@@ -74,7 +72,19 @@ package struct SignerClient: Sendable {
         return true
     }
 
-    private func install(_ answer: Claviger_V1_SignerResponse, as identity: SPIFFEID) async throws {
+    /// The authorities whose signers may tell the holder of a certificate whom to trust.
+    static func signers(in trusted: TrustBundle, believedBy leaf: Certificate, jurisdictions: [String] = [])
+        -> TrustBundle
+    {
+        let own = trusted.issuer(of: leaf)
+        let isNode = CertificateSummary(leaf).identity?.nodeName != nil
+        return trusted.filter {
+            $0.scope == own?.scope || $0.scope.coversNode(under: jurisdictions)
+                || $0.scope == .callers && own?.scope == .federation && !isNode
+        }
+    }
+
+    func install(_ answer: Claviger_V1_SignerResponse, as identity: SPIFFEID) async throws {
         let leaf = try CertificateFile.all(answer.certificate, path: source)[0]
         guard CertificateSummary(leaf).identity == identity else {
             throw LocatedError(source, "the returned certificate is not for \(identity)")
@@ -83,13 +93,14 @@ package struct SignerClient: Sendable {
         _ = try await onThread { try directory.install(leaf, trusting: bundle, source: source) }
     }
 
-    private func call(
-        _ method: SignerMethod, _ request: some Message, as identity: SPIFFEID, with credentials: TLSCredentials
+    func call(
+        _ method: SignerMethod, _ request: some Message, as identity: SPIFFEID, with credentials: TLSCredentials,
+        connectingWithin patience: TimeAmount = .seconds(10)
     ) async throws -> Claviger_V1_SignerResponse {
         let signer = try SPIFFEID.signer(trustDomain: identity.trustDomain).uri
         let message = ByteBuffer(bytes: try request.serializedBytes() as [UInt8])
         var configuration = UnaryClientConfiguration()
-        configuration.connectTimeout = .seconds(10)
+        configuration.connectTimeout = patience
         configuration.maximumReplyBytes = 2 * CertificateFile.limit
         let client = try UnaryClient(
             target: .tls(host: address.host, port: address.port, credentials: credentials, accepts: { $0 == signer }),
@@ -99,7 +110,7 @@ package struct SignerClient: Sendable {
             reply = try await client.call(method.path, message, deadline: .now() + .seconds(20))
         } catch {
             await client.close()
-            throw LocatedError(source, error.message)
+            throw method == .enroll ? enrollmentFailure(error) : LocatedError(source, error.message)
         }
         await client.close()
         guard let answer = try? Claviger_V1_SignerResponse(serializedBytes: Array(reply.readableBytesView)) else {
@@ -108,8 +119,17 @@ package struct SignerClient: Sendable {
         return answer
     }
 
+    private func enrollmentFailure(_ status: GRPCStatus) -> any Error {
+        let cause = LocatedError(source, status.message)
+        switch status.code {
+        case .unavailable, .deadlineExceeded, .resourceExhausted, .cancelled: return SignerAbsence(cause: cause)
+        case .unimplemented: return LocatedError(source, "it enrolls nobody; it must be of version 0.4 or later")
+        default: return cause
+        }
+    }
+
     /// Files are read and synced away from the tasks that serve a node's calls.
-    private func onThread<Result: Sendable>(_ body: @escaping @Sendable () throws -> Result) async throws -> Result {
+    func onThread<Result: Sendable>(_ body: @escaping @Sendable () throws -> Result) async throws -> Result {
         try await NIOThreadPool.singleton.runIfActive(body)
     }
 }

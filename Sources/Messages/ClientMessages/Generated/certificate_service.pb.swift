@@ -87,6 +87,10 @@ package nonisolated struct Claviger_V1_ListRevocationsResponse: Sendable {
 
   package var entries: [Claviger_V1_ListRevocationsResponse.Entry] = []
 
+  /// The operators of the federation, whose names a signer must not give away. Only spiffe://DOMAIN/signer is told them.
+  /// Empty from nodes before 0.4.
+  package var operators: [String] = []
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package nonisolated struct Entry: Sendable {
@@ -273,7 +277,7 @@ nonisolated extension Claviger_V1_ListRevocationsRequest: SwiftProtobuf.Message,
 
 nonisolated extension Claviger_V1_ListRevocationsResponse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".ListRevocationsResponse"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}entries\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}entries\0\u{1}operators\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -282,6 +286,7 @@ nonisolated extension Claviger_V1_ListRevocationsResponse: SwiftProtobuf.Message
       // enabled. https://github.com/apple/swift-protobuf/issues/1034
       switch fieldNumber {
       case 1: try { try decoder.decodeRepeatedMessageField(value: &self.entries) }()
+      case 2: try { try decoder.decodeRepeatedStringField(value: &self.operators) }()
       default: break
       }
     }
@@ -291,11 +296,15 @@ nonisolated extension Claviger_V1_ListRevocationsResponse: SwiftProtobuf.Message
     if !self.entries.isEmpty {
       try visitor.visitRepeatedMessageField(value: self.entries, fieldNumber: 1)
     }
+    if !self.operators.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.operators, fieldNumber: 2)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   package static func ==(lhs: Claviger_V1_ListRevocationsResponse, rhs: Claviger_V1_ListRevocationsResponse) -> Bool {
     if lhs.entries != rhs.entries {return false}
+    if lhs.operators != rhs.operators {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -196,6 +196,9 @@ package nonisolated struct Claviger_V1_Node: Sendable {
 
   package var health: Claviger_V1_Health = .unspecified
 
+  /// A topology has added the node, and it has never registered. False from nodes before 0.4.
+  package var isAwaited: Bool = false
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -1208,7 +1211,7 @@ nonisolated extension Claviger_V1_Endpoint: SwiftProtobuf.Message, SwiftProtobuf
 
 nonisolated extension Claviger_V1_Node: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".Node"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}number\0\u{1}incarnation\0\u{1}region\0\u{1}api\0\u{1}health\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}number\0\u{1}incarnation\0\u{1}region\0\u{1}api\0\u{1}health\0\u{3}is_awaited\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1222,6 +1225,7 @@ nonisolated extension Claviger_V1_Node: SwiftProtobuf.Message, SwiftProtobuf._Me
       case 4: try { try decoder.decodeSingularStringField(value: &self.region) }()
       case 5: try { try decoder.decodeSingularMessageField(value: &self._api) }()
       case 6: try { try decoder.decodeSingularEnumField(value: &self.health) }()
+      case 7: try { try decoder.decodeSingularBoolField(value: &self.isAwaited) }()
       default: break
       }
     }
@@ -1250,6 +1254,9 @@ nonisolated extension Claviger_V1_Node: SwiftProtobuf.Message, SwiftProtobuf._Me
     if self.health != .unspecified {
       try visitor.visitSingularEnumField(value: self.health, fieldNumber: 6)
     }
+    if self.isAwaited != false {
+      try visitor.visitSingularBoolField(value: self.isAwaited, fieldNumber: 7)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1260,6 +1267,7 @@ nonisolated extension Claviger_V1_Node: SwiftProtobuf.Message, SwiftProtobuf._Me
     if lhs.region != rhs.region {return false}
     if lhs._api != rhs._api {return false}
     if lhs.health != rhs.health {return false}
+    if lhs.isAwaited != rhs.isAwaited {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

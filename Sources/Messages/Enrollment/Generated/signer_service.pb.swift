@@ -39,6 +39,67 @@ package nonisolated struct Claviger_V1_JoinRequest: Sendable {
   package init() {}
 }
 
+package nonisolated struct Claviger_V1_EnrollRequest: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// A SPIFFE ID.
+  package var identity: String = String()
+
+  package var certificateRequest: String = String()
+
+  /// The caller's present certificate, if it has one. The answer has none while this one needs no renewal.
+  package var certificate: String = String()
+
+  package var proof: Claviger_V1_EnrollRequest.OneOf_Proof? = nil
+
+  /// The JWT of a Kubernetes service account.
+  package var token: String {
+    get {
+      if case .token(let v)? = proof {return v}
+      return String()
+    }
+    set {proof = .token(newValue)}
+  }
+
+  package var machine: Claviger_V1_EnrollRequest.Machine {
+    get {
+      if case .machine(let v)? = proof {return v}
+      return Claviger_V1_EnrollRequest.Machine()
+    }
+    set {proof = .machine(newValue)}
+  }
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package nonisolated enum OneOf_Proof: Equatable, Sendable {
+    /// The JWT of a Kubernetes service account.
+    case token(String)
+    case machine(Claviger_V1_EnrollRequest.Machine)
+
+  }
+
+  package nonisolated struct Machine: Sendable {
+    // SwiftProtobuf.Message conformance is added in an extension below. See the
+    // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+    // methods supported on all messages.
+
+    /// A client certificate of the authority of the cluster's etcd, in DER.
+    package var certificate: Data = Data()
+
+    /// By its key, of "claviger-machine-proof-1", a zero byte, `identity`, a zero byte and `certificate_request`. It is
+    /// ECDSA in DER or RSA with PKCS #1 v1.5, both with SHA-256, or Ed25519.
+    package var signature: Data = Data()
+
+    package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+    package init() {}
+  }
+
+  package init() {}
+}
+
 package nonisolated struct Claviger_V1_SignerRequest: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
@@ -119,6 +180,118 @@ nonisolated extension Claviger_V1_JoinRequest: SwiftProtobuf.Message, SwiftProto
   package static func ==(lhs: Claviger_V1_JoinRequest, rhs: Claviger_V1_JoinRequest) -> Bool {
     if lhs.secret != rhs.secret {return false}
     if lhs.certificateRequest != rhs.certificateRequest {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Claviger_V1_EnrollRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".EnrollRequest"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}identity\0\u{3}certificate_request\0\u{1}certificate\0\u{1}token\0\u{1}machine\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.identity) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.certificateRequest) }()
+      case 3: try { try decoder.decodeSingularStringField(value: &self.certificate) }()
+      case 4: try {
+        var v: String?
+        try decoder.decodeSingularStringField(value: &v)
+        if let v = v {
+          if self.proof != nil {try decoder.handleConflictingOneOf()}
+          self.proof = .token(v)
+        }
+      }()
+      case 5: try {
+        var v: Claviger_V1_EnrollRequest.Machine?
+        var hadOneofValue = false
+        if let current = self.proof {
+          hadOneofValue = true
+          if case .machine(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.proof = .machine(v)
+        }
+      }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if !self.identity.isEmpty {
+      try visitor.visitSingularStringField(value: self.identity, fieldNumber: 1)
+    }
+    if !self.certificateRequest.isEmpty {
+      try visitor.visitSingularStringField(value: self.certificateRequest, fieldNumber: 2)
+    }
+    if !self.certificate.isEmpty {
+      try visitor.visitSingularStringField(value: self.certificate, fieldNumber: 3)
+    }
+    switch self.proof {
+    case .token?: try {
+      guard case .token(let v)? = self.proof else { preconditionFailure() }
+      try visitor.visitSingularStringField(value: v, fieldNumber: 4)
+    }()
+    case .machine?: try {
+      guard case .machine(let v)? = self.proof else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 5)
+    }()
+    case nil: break
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Claviger_V1_EnrollRequest, rhs: Claviger_V1_EnrollRequest) -> Bool {
+    if lhs.identity != rhs.identity {return false}
+    if lhs.certificateRequest != rhs.certificateRequest {return false}
+    if lhs.certificate != rhs.certificate {return false}
+    if lhs.proof != rhs.proof {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Claviger_V1_EnrollRequest.Machine: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = Claviger_V1_EnrollRequest.protoMessageName + ".Machine"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}certificate\0\u{1}signature\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularBytesField(value: &self.certificate) }()
+      case 2: try { try decoder.decodeSingularBytesField(value: &self.signature) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.certificate.isEmpty {
+      try visitor.visitSingularBytesField(value: self.certificate, fieldNumber: 1)
+    }
+    if !self.signature.isEmpty {
+      try visitor.visitSingularBytesField(value: self.signature, fieldNumber: 2)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Claviger_V1_EnrollRequest.Machine, rhs: Claviger_V1_EnrollRequest.Machine) -> Bool {
+    if lhs.certificate != rhs.certificate {return false}
+    if lhs.signature != rhs.signature {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -15,7 +15,7 @@ struct AuthorityCommand: ParsableCommand {
         commandName: "ca", abstract: "Creates certificate authorities, and issues, renews and revokes certificates.",
         subcommands: [
             Init.self, Issue.self, Serve.self, Request.self, Sign.self, Accept.self, Renew.self, Trust.self,
-            Status.self, Revoke.self, Unrevoke.self, Revoked.self,
+            Status.self, Revoke.self, Unrevoke.self, Revoked.self, Enroll.self, Unpin.self,
         ])
 
     struct Init: ParsableCommand {

@@ -36,6 +36,13 @@ extension AuthorityCommand {
             transform: DurationParser.days)
         var days = 365
 
+        @Option(help: ArgumentHelp("The file that says which pods and machines may enroll.", valueName: "file"))
+        var callers: String?
+
+        @Option(
+            help: ArgumentHelp("The only directory that the signer writes to. The default is --ca.", valueName: "dir"))
+        var state: String?
+
         func validate() throws { try checkDays(days) }
 
         func run() async throws {
@@ -45,7 +52,12 @@ extension AuthorityCommand {
             let nodes = try (options.endpoint.isEmpty ? variable : options.endpoint).map {
                 try ClientEndpoint(typed: $0, in: "--endpoint")
             }
-            let server = try SignerServer(directory: authority, nodes: nodes, days: days, logger: logger)
+            guard callers == nil || !nodes.isEmpty else {
+                throw ValidationError("--callers requires --endpoint, at which the signer learns what is revoked")
+            }
+            let settings = SignerSettings(
+                authority: authority, nodes: nodes, days: days, callers: callers, state: state)
+            let server = try SignerServer(settings, logger: logger)
             if nodes.isEmpty { logger.warning("without --endpoint, nodes can join, but no certificate is renewed") }
             do {
                 try await Interruption.guarding { [listen] in
@@ -87,6 +99,7 @@ extension NodeCommand {
         @Option(help: "A topology file against which the name, the region and the authority are checked.") var topology:
             String?
         @Option(help: "The file for the token. The default is standard output.") var out: String?
+        @Option(help: ArgumentHelp("The signer's --state, if it has one.", valueName: "dir")) var state: String?
         @OptionGroup var hosts: HostNameOptions
 
         func validate() throws {
@@ -98,7 +111,7 @@ extension NodeCommand {
         func run() throws {
             let issuer = try CertificateAuthority.load(option: authority)
             let invitation = try JoinInvitation(
-                for: name, in: region, by: issuer, at: authority, signer: signer, hostNames: hosts.names(),
+                for: name, in: region, by: issuer, at: state ?? authority, signer: signer, hostNames: hosts.names(),
                 topology: topology)
             let identity = invitation.identity
             let token = invitation.token

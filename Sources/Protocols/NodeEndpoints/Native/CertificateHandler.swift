@@ -3,8 +3,10 @@ package import FederationOperations
 import Identity
 package import KeyModel
 package import NIOCore
+import ServiceCore
 package import Serving
 import SwiftProtobuf
+import Topology
 package import UnaryGRPC
 
 /// Serves calls about certificates: what this node shows and trusts, and the list of revoked ones.
@@ -47,6 +49,9 @@ package struct CertificateHandler: NativeHandler {
                     $0.reason = entry.reason
                     $0.revoked = entry.revokedAt
                 }
+            }
+            if (try? SPIFFEID(context.principal))?.isSigner == true {
+                reply.operators = federation.directory.cluster?.operators ?? []
             }
             return try encode(reply)
         case .status:

@@ -148,6 +148,7 @@ package struct FederationHandler: NativeHandler {
             message.region = node.region
             message.api = Self.endpoint(node.apiEndpoint)
             message.health = federation.isReachable(node) ? .good : .down
+            message.isAwaited = !node.hasJoined && node.incarnation == 1
             return message
         }
         reply.placements = state.placements.map { placement in

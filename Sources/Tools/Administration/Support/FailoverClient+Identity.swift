@@ -19,7 +19,8 @@ extension FailoverClient {
         guard identity.isComplete else {
             guard !CertificateFolder(identity.path).isKubernetesSecret else {
                 throw CommandFailure(
-                    "\(identity.path): there is no identity with ca.crt, tls.crt and tls.key; add what the Secret lacks")
+                    "\(identity.path): there is no identity with ca.crt, tls.crt and tls.key; add what the Secret lacks"
+                )
             }
             throw CommandFailure(
                 "\(identity.path): there is no identity with ca.pem, cert.pem and key.pem; see 'claviger ca issue'")

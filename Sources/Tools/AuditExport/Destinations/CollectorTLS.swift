@@ -30,7 +30,8 @@ package struct CollectorTLS {
         configuration.privateKey = .privateKey(
             try Self.read(folder.keyPath) { try NIOSSLPrivateKey(bytes: $0, format: .pem) })
         guard let context = try? NIOSSLContext(configuration: configuration) else {
-            throw LocatedError(identity, "\(folder.keyName) is not the key of the first certificate in \(folder.certificateName)")
+            throw LocatedError(
+                identity, "\(folder.keyName) is not the key of the first certificate in \(folder.certificateName)")
         }
         return context
     }

@@ -12,16 +12,16 @@ package struct JoinInvitation {
     package let token: String
     package let ends: Date
 
-    /// Stores the token in `authority`, the issuer's directory. The node is checked against the file `topology` first.
+    /// Stores the token in `state`, the directory of the signer. The node is checked against the file `topology` first.
     package init(
-        for name: String, in region: String, by issuer: CertificateAuthority, at authority: String, signer: HostPort,
+        for name: String, in region: String, by issuer: CertificateAuthority, at state: String, signer: HostPort,
         hostNames: HostNames, topology: String?
     ) throws {
         identity = SPIFFEID.node(trustDomain: issuer.trustDomain, region: region, name: name)
         try issuer.checkMayIssue(identity)
         if let topology { try Self.check(identity, named: name, by: issuer.scope, against: topology) }
         let now = Date()
-        let secret = try JoinTokenStore(authority: authority).create(for: identity, hostNames: hostNames, now: now)
+        let secret = try JoinTokenStore(authority: state).create(for: identity, hostNames: hostNames, now: now)
         token = try JoinToken(secret: secret, identity: identity, signer: signer, authority: issuer.certificate).text()
         ends = now + JoinTokenStore.lifetime
     }

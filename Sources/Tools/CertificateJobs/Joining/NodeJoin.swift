@@ -35,8 +35,7 @@ package struct NodeJoin {
             throw LocatedError(
                 directory.path, "contains the identity \(present), but the token is for \(token.identity)")
         }
-        let isJoined = (try? IdentityMaterial(reading: directory).check(expecting: token.identity)) != nil
-        guard replaces || !isJoined else {
+        guard replaces || !directory.isValid(as: token.identity) else {
             return "the node has already joined; use --replace to generate a new key"
         }
         try directory.checkMayChange()

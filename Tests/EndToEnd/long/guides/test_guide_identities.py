@@ -1,5 +1,6 @@
 """Plays the guides about certificates. long/test_expired_certificates.py plays the one about expired ones."""
 
+from enrollment_site import Signer
 from page_reader import Reader
 
 from local_federation import wait_for
@@ -17,6 +18,16 @@ def test_issuing_renewing_and_revoking(reader):
     reader.play("guides/signer.md", repeating=["--token-file token --identity eu-4"])
     reader.play("guides/renewing-certificates.md")
     reader.play("guides/revoking-certificates.md", repeating=["key list"])
+
+
+def test_enrolling(reader):
+    clusters = Signer(reader.federation, ".local/ca", endpoints=[])
+    (option,) = clusters.token(account="claviger-eu-4")
+    reader.run("cp etcd.crt shop-etcd.pem")
+    reader.replacements["7401"] = reader.federation.ports.reserve()
+    reader.replacements["--token-file token"] = option
+    reader.replacements["/etc/kubernetes/pki/apiserver-etcd-client"] = "machine"
+    reader.play("guides/enrollment.md")
 
 
 def test_replacing_a_ca(reader):
