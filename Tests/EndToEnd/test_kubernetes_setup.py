@@ -173,3 +173,42 @@ def test_the_policy_allows_what_a_plugin_does_and_nothing_else(shared_federation
     assert allows("describeKey") and allows("encrypt", seed) and allows("decrypt", seed)
     assert not allows("decrypt") and not allows("rotateKey") and not allows("decrypt", seed, key=f"{key}-2")
     assert not allows("decrypt", seed, principal=report["identity"].replace(cluster, "other"))
+
+
+@pytest.mark.parametrize(("options", "name"), [([], "$(MACHINE)"), (["--machine=plugin"], "plugin")])
+def test_a_pod_that_enrolls_needs_no_secret_and_no_step(machine: Federation, options: list[str], name: str) -> None:
+    machine.claviger("ca", "init", "--dir=ca", "--trust-domain=keys.example")
+    common = ["kubernetes", "setup", "prod", KEY, f"--topology={TOPOLOGY}", "--image=claviger:0.4.0", "--out=etc"]
+    report = machine.json(*common, "--enroll", "--signer=signer.example:7401", "--ca=ca/ca.pem", *options)
+
+    files = contents(machine.folder / "etc")
+    assert [path for path, text in files.items() if b"PRIVATE" in text or path.startswith("identity")] == []
+    assert files["signer-ca.pem"] == (machine.folder / "ca/ca.pem").read_bytes()
+    order = "callers keys policies backup plugin encrypt rewrite record"
+    assert [step["id"] for step in report["steps"]] == order.split()
+    (given,) = read(machine, "signer-callers.yaml")["clusters"]["prod"]["machines"]["names"]
+    assert report["identity"] == f"spiffe://keys.example/{given}"
+    pod = read(machine, "claviger-kms-plugin.pod.yaml")["spec"]
+    (enroll,), (plugin, renew) = pod["initContainers"], pod["containers"]
+    assert (enroll["args"][-2:], plugin["name"], renew["args"][-1]) == (["--wait", "10m"], "plugin", "--follow")
+    assert f"spiffe://keys.example/workload/kubernetes/prod/{name}" in enroll["args"]
+    volumes = {volume["name"]: volume["hostPath"] for volume in pod["volumes"]}
+    assert {mount["name"] for container in (enroll, plugin) for mount in container["volumeMounts"]} == set(volumes)
+    assert volumes["machine-key"] == {"path": "/etc/kubernetes/pki/apiserver-etcd-client.key", "type": "File"}
+
+
+@pytest.mark.parametrize(
+    ("options", "words"),
+    [
+        (["--enroll", "--ca=ca/ca.pem"], "requires --signer and --ca"),
+        (["--ca=ca/ca.pem"], "require --enroll"),
+        (["--enroll", "--signer=a:1", "--ca=ca/ca-key.pem"], "not a certificate"),
+        (["--enroll", "--signer=a:1", "--ca=ca/ca.pem"], "does not belong to keys.example"),
+        (["--enroll", "--signer=a:1", "--ca=ca/ca.pem", "--machine-key=/key"], "both"),
+    ],
+)
+def test_wrong_options_for_enrollment_write_nothing(machine: Federation, options: list[str], words: str) -> None:
+    machine.claviger("ca", "init", "--dir=ca", "--trust-domain=other.example")
+
+    assert words in setup(machine, KEY, *options, check=False).stderr
+    assert not (machine.folder / "etc").exists()

@@ -14,6 +14,7 @@ extension ClusterSetup {
         files.append(File(path: podPath, text: pod))
         files.append(File(path: encryptionPath, text: encryptionConfiguration(encrypts: true)))
         if settings.isRunning { files.append(File(path: readingPath, text: encryptionConfiguration(encrypts: false))) }
+        if let enrollment = settings.enrollment { return files + self.files(of: enrollment) }
         return files + (settings.signer.map(renewalUnits) ?? [])
     }
 
@@ -103,7 +104,7 @@ extension ClusterSetup {
           # The kubelet does not look up the class of a static pod.
           priority: 2000001000
           terminationGracePeriodSeconds: 15
-          containers:
+        \(settings.enrollment.map(initContainers) ?? "")  containers:
             - name: plugin
               image: \(quoted(settings.image))
               command: [claviger-kms-plugin]
@@ -121,12 +122,12 @@ extension ClusterSetup {
               volumeMounts:
                 - {name: configuration, mountPath: \(quoted(settings.folder)), readOnly: true}
                 - {name: sockets, mountPath: \(quoted(settings.socketFolder))}
-          volumes:
+        \(settings.enrollment.map(renewer) ?? "")  volumes:
             - name: configuration
               hostPath: {path: \(quoted(settings.folder)), type: Directory}
             - name: sockets
               hostPath: {path: \(quoted(settings.socketFolder)), type: DirectoryOrCreate}
-
+        \(settings.enrollment.map(volumes) ?? "")
         """
     }
 
@@ -153,7 +154,7 @@ extension ClusterSetup {
         return HostPort(host: address.host.contains(":") ? "::1" : "127.0.0.1", port: address.port)
     }
 
-    /// A timer on the machine renews the certificate, because the containers of a static pod cannot run on a schedule.
+    /// Without enrollment, a timer on the machine renews the certificate.
     private func renewalUnits(signer: HostPort) -> [File] {
         // To systemd, a percent sign begins a specifier. The zone of an IPv6 address has one.
         let address = "\(signer)".split(separator: "%").joined(separator: "%%")
@@ -190,9 +191,9 @@ extension ClusterSetup {
 
     /// Without quotes, YAML reads `no` and `1e3` as other things than text, and `*.` not at all. No checked setting
     /// contains a quote or a backslash.
-    private func quoted(_ value: String) -> String { "\"\(value)\"" }
+    func quoted(_ value: String) -> String { "\"\(value)\"" }
 
-    private func list(_ values: [String]) -> String { "[\(values.map(quoted).joined(separator: ", "))]" }
+    func list(_ values: [String]) -> String { "[\(values.map(quoted).joined(separator: ", "))]" }
 
     private func text(_ lines: [String]) -> String { lines.map { "\($0)\n" }.joined() }
 }

@@ -1,5 +1,4 @@
 import Addressing
-import Topology
 
 extension ClusterSetup {
     /// Something that the operator does after the files are written.
@@ -31,18 +30,22 @@ extension ClusterSetup {
     ///
     /// - Parameter needsCertificate: false if this machine's request has already been signed and accepted.
     package func steps(needsCertificate: Bool) -> [Step] {
-        (needsCertificate ? certificateSteps : []) + keySteps + [pluginStep, renewalStep] + apiServerSteps + finalSteps
+        let last = apiServerSteps + finalSteps
+        guard settings.enrollment == nil else { return [callersStep] + keySteps + [pluginStep] + last }
+        return (needsCertificate ? certificateSteps : []) + keySteps + [pluginStep, renewalStep] + last
     }
 
     private var certificateSteps: [Step] {
-        let signed = "\(settings.cluster)-\(settings.machine).pem"
+        let signed = "\(settings.cluster)-\(settings.machine ?? "machine").pem"
         return [
             Step(
                 id: "sign", place: .authority,
                 text:
                     "Sign the request. CA is the authority's folder. Compare the key's fingerprint with the one above.",
                 files: [requestPath],
-                commands: ["claviger ca sign --ca \"$CA\" --request request.pem --uri \(identity) --out \(signed)"]),
+                commands: [
+                    "claviger ca sign --ca \"$CA\" --request request.pem --uri \(identityName) --out \(signed)"
+                ]),
             Step(
                 id: "accept", place: .machine, text: "Install the certificate.", files: [signed],
                 commands: ["claviger ca accept \(signed) --identity \(identityFolder)"]),

@@ -1,6 +1,6 @@
 package import Addressing
 import Sovereignty
-package import Topology
+import Topology
 
 /// The files and steps that connect one control-plane machine to its keys. Nothing here touches a disk or a node.
 ///
@@ -9,7 +9,8 @@ package struct ClusterSetup: Sendable {
     /// What the operator has chosen. Errors name the options of `claviger kubernetes setup`.
     package struct Settings: Sendable {
         package var cluster = ""
-        package var machine = ""
+        /// Nil, with `enrollment`, for the name that the kubelet has for each machine.
+        package var machine: String?
         package var keys: [KeyAssignment] = []
         package var trustDomain = ""
         package var endpoints: [HostPort] = []
@@ -23,7 +24,10 @@ package struct ClusterSetup: Sendable {
         package var apiServerUser: UInt32 = 0
         package var metricsAddress: HostPort?
         package var healthAddress: HostPort?
+        /// The signer of a timer that renews the certificate.
         package var signer: HostPort?
+        /// Nil if a person has the first certificate signed.
+        package var enrollment: Enrollment?
         /// Whether API servers already run without these keys.
         package var isRunning = false
 
@@ -37,16 +41,16 @@ package struct ClusterSetup: Sendable {
     package let settings: Settings
     /// In the order of the EncryptionConfiguration.
     package let keys: [KeyAssignment]
-    /// The identity of this machine's plugin.
-    package let identity: SPIFFEID
+    /// The identity of this machine's plugin; nil if each machine's pod completes the name.
+    let identity: SPIFFEID?
 
     package init(_ settings: Settings) throws(SetupError) {
         self.settings = settings
         keys = try KeyAssignment.ordered(settings.keys)
         try Self.checkNames(settings)
-        let uri = Self.identityPrefix(settings) + settings.machine
+        let uri = Self.identityPrefix(settings) + (settings.machine ?? "")
         do {
-            identity = try SPIFFEID(uri)
+            identity = settings.machine == nil ? nil : try SPIFFEID(uri)
         } catch {
             throw SetupError("'\(uri)' is not a SPIFFE ID; check --trust-domain and --machine")
         }
@@ -68,6 +72,8 @@ package struct ClusterSetup: Sendable {
         return warnings
     }
 
+    /// The SPIFFE ID of the plugin, with `*` for the name of each machine.
+    package var identityName: String { Self.identityPrefix(settings) + (settings.machine ?? "*") }
     package var identityFolder: String { "\(settings.folder)/identity" }
     package var requestPath: String { "\(identityFolder)/request.pem" }
     /// A folder of its own, so that the API server can mount it without the plugin's private key.
@@ -87,8 +93,10 @@ package struct ClusterSetup: Sendable {
     func policyFile(of key: KeyAssignment) -> String { "policy-\(key.socketName).yaml" }
 
     /// It has more segments than `workload/NAME`, so a policy for `workload/*` gives the plugin nothing.
+    static func namePrefix(_ settings: Settings) -> String { "workload/kubernetes/\(settings.cluster)/" }
+
     static func identityPrefix(_ settings: Settings) -> String {
-        "spiffe://\(settings.trustDomain)/workload/kubernetes/\(settings.cluster)/"
+        "spiffe://\(settings.trustDomain)/\(namePrefix(settings))"
     }
 
     private static func checkNames(_ settings: Settings) throws(SetupError) {
@@ -97,8 +105,8 @@ package struct ClusterSetup: Sendable {
                 "'\(settings.cluster)' is not a cluster's name: use 1 to \(longestClusterName) characters of a-z, 0-9 "
                     + "and -")
         }
-        guard NameRules.isKeyPart(settings.machine) else {
-            throw SetupError("'\(settings.machine)' is not a machine's name: use --machine with a-z, 0-9, '-' and '.'")
+        if let machine = settings.machine, !NameRules.isKeyPart(machine) {
+            throw SetupError("'\(machine)' is not a machine's name: use --machine with a-z, 0-9, '-' and '.'")
         }
         guard SPIFFEID.isTrustDomain(settings.trustDomain) else {
             throw SetupError(
@@ -125,6 +133,12 @@ package struct ClusterSetup: Sendable {
         for (option, path) in folders where !Self.isPlain(path, besides: "/._-+@") {
             throw SetupError(
                 "\(option): use a folder below / whose path has only letters, digits and /._-+@: '\(path)'")
+        }
+        let machineFiles = settings.enrollment.map {
+            [("--machine-certificate", $0.machineCertificate), ("--machine-key", $0.machineKey)]
+        }
+        for (option, path) in machineFiles ?? [] where !Self.isPlain(path, besides: "/._-+@") {
+            throw SetupError("\(option): use a file whose path has only letters, digits and /._-+@: '\(path)'")
         }
         for (index, (option, path)) in folders.enumerated() {
             for (otherOption, other) in folders[(index + 1)...] where Self.areNested(path, other) {

@@ -16,7 +16,7 @@ package struct SetupFolder {
     /// What is in the folder afterwards.
     package struct Result {
         package let files: [Entry]
-        /// The fingerprint of the key that waits for its certificate; nil if the identity is complete.
+        /// The fingerprint of the key that waits for its certificate; nil if the identity is complete, or is enrolled.
         package let requestedKey: String?
     }
 
@@ -28,19 +28,19 @@ package struct SetupFolder {
 
     private var directory: IdentityDirectory { IdentityDirectory(setup.identityFolder) }
 
-    /// Writes the missing files, and a signing request unless the identity is complete.
+    /// Writes the missing files, and a signing request unless the identity is complete or the pod enrolls it.
     package func write() throws -> Result {
         let files = setup.files
         let missing = try missing(among: files)
-        let needsRequest = try needsRequest()
+        let requested = try identityToRequest()
         for folder in [setup.settings.folder, setup.apiServerFolder] { try Self.makePublicFolder(folder) }
         var drafts = missing.map { PrivateFile.Draft($0.text, at: $0.path, mode: 0o644) }
         var entries = files.map { file in Entry(path: file.path, written: missing.contains { $0.path == file.path }) }
         var requestedKey: String?
-        if needsRequest {
-            let request = try directory.request(for: setup.identity)
-            requestedKey = try fingerprint(of: request)
-            let earlier = try earlierRequest()
+        if let requested {
+            let request = try directory.request(for: requested)
+            requestedKey = try fingerprint(of: request, for: requested)
+            let earlier = try earlierRequest(for: requested)
             guard earlier == nil || earlier == requestedKey else {
                 throw LocatedError(setup.requestPath, "is for a key that is not in its folder; remove the file")
             }
@@ -66,34 +66,43 @@ package struct SetupFolder {
         return files.filter { !TextFile.exists($0.path) }
     }
 
-    /// Throws if the folder has another identity, or a key that a new certificate would replace.
-    private func needsRequest() throws -> Bool {
+    /// Nil if no request is needed. Throws if the folder has another identity, or a key that a new certificate would
+    /// replace.
+    private func identityToRequest() throws -> SPIFFEID? {
+        if setup.settings.enrollment != nil { try directory.checkMayChange() }
         if TextFile.exists(directory.certificatePath) {
             let present = try directory.summary().identity
-            guard present == setup.identity else {
+            guard present.map(isOfSetup) == true else {
                 throw LocatedError(
                     directory.path,
-                    "contains the identity \(present?.uri ?? "of another program"), not \(setup.identity); repeat the "
-                        + "earlier cluster and --machine, or use another --out")
+                    "contains the identity \(present?.uri ?? "of another program"), not \(setup.identityName); repeat "
+                        + "the earlier cluster and --machine, or use another --out")
             }
-            if directory.isComplete { return false }
+            if directory.isComplete { return nil }
         }
+        guard setup.settings.enrollment == nil, let identity = setup.identity else { return nil }
+        try directory.checkMayChange()
         guard !TextFile.exists(directory.keyPath) || TextFile.exists(directory.pendingKeyPath) else {
             throw LocatedError(directory.path, "contains a key of an incomplete identity; restore or move the folder")
         }
-        _ = try earlierRequest()
-        return true
+        _ = try earlierRequest(for: identity)
+        return identity
+    }
+
+    private func isOfSetup(_ present: SPIFFEID) -> Bool {
+        setup.identity.map { $0 == present } ?? present.uri.hasPrefix(ClusterSetup.identityPrefix(setup.settings))
     }
 
     /// The fingerprint of the key in the request of an earlier run. Throws if that is for another identity.
-    private func earlierRequest() throws -> String? {
+    private func earlierRequest(for identity: SPIFFEID) throws -> String? {
         guard TextFile.exists(setup.requestPath) else { return nil }
-        return try fingerprint(of: TextFile.read(setup.requestPath, limit: CertificateFile.limit, droppingMark: true))
+        let request = try TextFile.read(setup.requestPath, limit: CertificateFile.limit, droppingMark: true)
+        return try fingerprint(of: request, for: identity)
     }
 
-    private func fingerprint(of request: String) throws -> String {
+    private func fingerprint(of request: String, for identity: SPIFFEID) throws -> String {
         KeyFingerprint.of(
-            try CertificateRequest(pem: request, for: setup.identity, source: setup.requestPath).publicKey)
+            try CertificateRequest(pem: request, for: identity, source: setup.requestPath).publicKey)
     }
 
     /// An editor may change the line ends of a file without changing what it says.

@@ -15,7 +15,8 @@ extension KubernetesCommand {
             commandName: "setup",
             abstract: "Writes the files that connect a control-plane machine to its keys, and prints the next steps.",
             discussion: "Run it on each control-plane machine with the same options. It calls no node, generates the "
-                + "plugin's private key where it is used, and never overwrites a file.")
+                + "plugin's private key where it is used, and never overwrites a file. With --enroll, run it once, "
+                + "and put the same files on every machine.")
 
         @OptionGroup var options: GlobalOptions
 
@@ -46,7 +47,10 @@ extension KubernetesCommand {
             help: "A region whose nodes the plugin prefers. Can be repeated, nearest first.")
         var regions: [String] = []
 
-        @Option(help: "This machine's name in the plugin's identity. The default is the host name.")
+        @Option(
+            help: ArgumentHelp(
+                "This machine's name in the plugin's identity. The default is the host name, or with --enroll the "
+                    + "kubelet's name for each machine."))
         var machine: String?
 
         @Option(help: ArgumentHelp("The folder for the files. They refer to it by its path.", valueName: "dir"))
@@ -72,9 +76,27 @@ extension KubernetesCommand {
         var healthAddress: HostPort?
 
         @Option(
-            help: ArgumentHelp("A signer, for a timer that renews the plugin's certificate.", valueName: "host:port"),
+            help: ArgumentHelp(
+                "A signer, for a timer that renews the plugin's certificate, or for --enroll.", valueName: "host:port"),
             transform: HostPort.init(option:))
         var signer: HostPort?
+
+        @Flag(help: "Lets the static pod get and renew the plugin's certificate at --signer, without a person.")
+        var enroll = false
+
+        @Option(
+            name: .customLong("ca"),
+            help: ArgumentHelp("With --enroll: the ca.pem of the signer's authority.", valueName: "file"))
+        var authorityFile: String?
+
+        @Option(
+            help: ArgumentHelp(
+                "With --enroll: where each machine has a client certificate of etcd. The default is kubeadm's "
+                    + "apiserver-etcd-client.crt.", valueName: "file"))
+        var machineCertificate: String?
+
+        @Option(help: ArgumentHelp("With --enroll: where each machine has that certificate's key.", valueName: "file"))
+        var machineKey: String?
 
         @Flag(help: "For a cluster whose API servers already run: they learn to read before any of them encrypts.")
         var running = false
@@ -90,6 +112,15 @@ extension KubernetesCommand {
             }
             // To the kernel, the largest number means that a file keeps its owner.
             guard apiServerUid < .max else { throw ValidationError("--api-server-uid: \(apiServerUid) is not a user") }
+            guard !enroll || signer != nil && authorityFile != nil else {
+                throw ValidationError("--enroll requires --signer and --ca")
+            }
+            guard enroll || [authorityFile, machineCertificate, machineKey].allSatisfy({ $0 == nil }) else {
+                throw ValidationError("--ca, --machine-certificate and --machine-key require --enroll")
+            }
+            guard (machineCertificate == nil) == (machineKey == nil) else {
+                throw ValidationError("specify both --machine-certificate and --machine-key, or neither")
+            }
         }
 
         func run() throws {
@@ -98,7 +129,7 @@ extension KubernetesCommand {
             do { setup = try ClusterSetup(settings) } catch { throw ValidationError("\(error)") }
             let report = SetupReport(setup, result: try SetupFolder(setup: setup).write())
             for warning in setup.warnings { Console.complain("warning: \(warning)") }
-            try Output(options.output).item(report, text: report.text)
+            try Output(options.output).item(report, text: report.text(enrolls: enroll))
         }
 
         private func settings() throws -> ClusterSetup.Settings {
@@ -109,7 +140,7 @@ extension KubernetesCommand {
             }
             var settings = ClusterSetup.Settings()
             settings.cluster = cluster
-            settings.machine = machine ?? ProcessInfo.processInfo.hostName.lowercased()
+            settings.machine = enroll ? machine : machine ?? ProcessInfo.processInfo.hostName.lowercased()
             settings.keys = keys
             settings.trustDomain = domain
             settings.endpoints = try endpoints(of: federation)
@@ -122,8 +153,19 @@ extension KubernetesCommand {
             settings.metricsAddress = metricsAddress
             settings.healthAddress = healthAddress
             settings.signer = signer
+            settings.enrollment = try enrollment(in: domain)
             settings.isRunning = running
             return settings
+        }
+
+        private func enrollment(in trustDomain: String) throws -> ClusterSetup.Enrollment? {
+            guard let signer, let authorityFile else { return nil }
+            let certificate = machineCertificate ?? ClusterSetup.Enrollment.standardCertificate
+            let key = machineKey ?? ClusterSetup.Enrollment.standardKey
+            return try ClusterSetup.Enrollment(
+                signer: signer, authorityFile: authorityFile, trustDomain: trustDomain,
+                machineCertificate: Self.absolute(certificate, of: "--machine-certificate"),
+                machineKey: Self.absolute(key, of: "--machine-key"))
         }
 
         private func check(against federation: FederationTopology) throws {

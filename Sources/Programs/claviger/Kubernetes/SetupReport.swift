@@ -1,6 +1,5 @@
 import Administration
 import KubernetesSetup
-import Topology
 
 /// What `claviger kubernetes setup` prints.
 struct SetupReport: Encodable {
@@ -22,7 +21,7 @@ struct SetupReport: Encodable {
 
     init(_ setup: ClusterSetup, result: SetupFolder.Result) {
         cluster = setup.settings.cluster
-        identity = setup.identity.uri
+        identity = setup.identityName
         providers = setup.keys.map {
             Provider(
                 key: $0.key, resources: $0.resourceNames, provider: $0.providerName, socketName: $0.socketName,
@@ -33,15 +32,21 @@ struct SetupReport: Encodable {
         requestedKey = result.requestedKey
     }
 
-    var text: String {
+    /// - Parameter enrolls: whether the static pod gets the certificate.
+    func text(enrolls: Bool) -> String {
         var lines = files.map { "\($0.written ? "wrote" : "kept ") \($0.path)" }
-        lines.append(requestedKey.map { "request of \(identity), key \($0)" } ?? "\(identity) has its certificate")
+        let signed = requestedKey.map { "request of \(identity), key \($0)" } ?? "\(identity) has its certificate"
+        lines.append(enrolls ? "the static pod enrolls as \(identity)" : signed)
         lines.append("")
         lines.append(
             Output.table(
                 ["resources", "key", "provider"],
                 providers.map { [$0.resources.joined(separator: ","), $0.key, $0.provider] }))
-        lines += ["", "Run this command on each control-plane machine, with the same keys. The next steps are:"]
+        let spreading =
+            enrolls
+            ? "Put these files on each control-plane machine. They contain no secret."
+            : "Run this command on each control-plane machine, with the same keys."
+        lines += ["", "\(spreading) The next steps are:"]
         for (index, step) in steps.enumerated() {
             lines += ["", "\(index + 1). \(Self.heading(of: step.place))"] + Self.wrapped(step.text)
             lines += step.files.map { "     copy to the working directory: \($0)" }
