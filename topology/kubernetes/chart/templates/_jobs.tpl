@@ -46,8 +46,11 @@ renew: {name: renew, every: 1h, minute: 40, hour: 0, retries: 2, locations: []}
 {{- define "claviger.checkTask" -}}
 {{- $job := .job }}
 {{- $place := .task.place }}
-{{- if eq (empty $job.identitySecret) (empty $job.identityClaim) }}
-{{- fail (printf "%s: set one of identitySecret and identityClaim" $place) }}
+{{- if ne (list $job.identitySecret $job.identityClaim $job.identityName | compact | len) 1 }}
+{{- fail (printf "%s: set one of identitySecret and identityClaim, or identityName with `enrollment`" $place) }}
+{{- end }}
+{{- if and $job.identityName (not (include "claviger.enrolls" .root)) }}
+{{- fail (printf "%s: identityName needs `enrollment`" $place) }}
 {{- end }}
 {{- range .task.locations }}
 {{- if not (get $job .) }}{{ fail (printf "%s: set the location `%s`" $place .) }}{{ end }}
@@ -70,4 +73,86 @@ renew: {name: renew, every: 1h, minute: 40, hour: 0, retries: 2, locations: []}
 {{- if and (eq .task.name "renew") (not (and .signer $job.identityClaim)) }}
 {{- fail (printf "%s: renewing needs `signer`, and an identityClaim since a pod cannot write to a Secret" $place) }}
 {{- end }}
+{{- end }}
+
+{{/* The template of a task's pod. */}}
+{{- define "claviger.taskPod" -}}
+{{- $job := .job }}
+{{- $task := .task }}
+{{- $credentials := dict }}
+{{- if and (has "to" $task.locations) $job.backupsCredentials }}
+{{- $_ := set $credentials "backups" $job.backupsCredentials }}
+{{- end }}
+{{- $usesShares := or (has "shares" $task.locations) (regexMatch "--shares[ =]" (join " " $task.args)) }}
+{{- if and $usesShares $job.sharesCredentials }}
+{{- $_ := set $credentials "shares" $job.sharesCredentials }}
+{{- end -}}
+metadata:
+  labels: {{ .labels }}
+spec:
+  restartPolicy: {{ if $task.follow }}Always{{ else }}Never{{ end }}
+  # `backup destination` binds a directory to the host's name, so all runs need the same one.
+  hostname: {{ .prefix }}-jobs
+  automountServiceAccountToken: false
+  enableServiceLinks: false
+  imagePullSecrets: {{ toJson .root.Values.image.pullSecrets }}
+  nodeSelector: {{ toJson ($job.nodeSelector | default dict) }}
+  tolerations: {{ toJson ($job.tolerations | default list) }}
+  securityContext:
+    {{- include "claviger.podUser" . | nindent 4 }}
+    fsGroupChangePolicy: OnRootMismatch
+  {{- with $job.identityName }}
+  serviceAccountName: {{ $.account }}
+  {{- $enrollment := dict "root" $.root "name" . "folder" "/etc/claviger/identity"
+    "mount" "{name: identity, mountPath: /etc/claviger/identity}" }}
+  initContainers:
+    {{- include "claviger.enrollmentContainer" $enrollment | nindent 4 }}
+    {{- if $task.follow }}{{ include "claviger.enrollmentContainer" (set $enrollment "follows" true) | nindent 4 }}{{ end }}
+  {{- end }}
+  containers:
+    - name: {{ $task.name }}
+      command: [claviger]
+      args: {{ include "claviger.taskArguments" . }}
+      terminationMessagePolicy: FallbackToLogsOnError
+      env:
+        - {name: CLAVIGER_ENDPOINT, value: {{ quote .endpoints }}}
+        - {name: CLAVIGER_IDENTITY, value: /etc/claviger/identity}
+        {{- range $kind, $secret := $credentials }}
+        - {name: CLAVIGER_{{ upper $kind }}_CREDENTIALS, value: /etc/claviger/{{ $kind }}/credentials}
+        {{- end }}
+        {{- with $job.env }}{{ toYaml . | nindent 8 }}{{ end }}
+      {{- include "claviger.container" .root | nindent 6 }}
+      {{- with $job.resources }}
+      resources: {{ toJson . }}
+      {{- else }}
+      resources: {requests: {cpu: 100m, memory: 128Mi}, limits: {memory: 1Gi}}
+      {{- end }}
+      volumeMounts:
+        - {name: identity, mountPath: /etc/claviger/identity, readOnly: {{ ne $task.name "renew" }}}
+        {{- range $kind, $secret := $credentials }}
+        - {name: {{ $kind }}-credentials, mountPath: /etc/claviger/{{ $kind }}, readOnly: true}
+        {{- end }}
+        {{- if eq $task.name "audit-export" }}
+        - {name: cursor, mountPath: /var/lib/claviger}
+        {{- end }}
+        {{- with $job.volumeMounts }}{{ toYaml . | nindent 8 }}{{ end }}
+  volumes:
+    - name: identity
+      {{- if $job.identityClaim }}
+      persistentVolumeClaim: {claimName: {{ quote $job.identityClaim }}}
+      {{- else if $job.identitySecret }}
+      secret: {secretName: {{ quote $job.identitySecret }}, defaultMode: 288}
+      {{- else }}
+      emptyDir: {medium: Memory, sizeLimit: 1Mi}
+    {{- include "claviger.enrollmentVolume" .root | nindent 4 }}
+      {{- end }}
+    {{- range $kind, $secret := $credentials }}
+    - name: {{ $kind }}-credentials
+      secret: {secretName: {{ quote $secret }}, defaultMode: 288}
+    {{- end }}
+    {{- if eq $task.name "audit-export" }}
+    - name: cursor
+      persistentVolumeClaim: {claimName: {{ .name }}}
+    {{- end }}
+    {{- with $job.volumes }}{{ toYaml . | nindent 4 }}{{ end }}
 {{- end }}

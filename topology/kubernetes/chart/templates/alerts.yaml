@@ -2,9 +2,7 @@
 {{- if $alerts.enabled }}
 apiVersion: monitoring.coreos.com/v1
 kind: PrometheusRule
-metadata:
-  name: {{ .Release.Name }}-jobs
-  labels: {{ toJson ($alerts.labels | default dict) }}
+{{ include "claviger.metadata" (dict "root" $ "name" (printf "%s-jobs" .Release.Name) "labels" (toJson ($alerts.labels | default dict))) }}
 spec:
   {{- /* Each release watches its own namespace. */}}
   {{- $scope := printf "namespace=%q,cronjob=~" .Release.Namespace }}

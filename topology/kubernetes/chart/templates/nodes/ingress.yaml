@@ -3,8 +3,7 @@
 {{- if not .Values.ports.http }}{{ fail "http.networkPolicy needs ports.http" }}{{ end }}
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
-metadata:
-  name: {{ .Release.Name }}-nodes
+{{ include "claviger.metadata" (dict "root" $ "name" (printf "%s-nodes" .Release.Name)) }}
 spec:
   podSelector:
     matchLabels: { {{- include "claviger.nodeLabels" . -}} }
