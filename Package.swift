@@ -449,6 +449,12 @@ let package = Package(
                 "ProgramSupport", "StreamEncryption", "TextArmor", "TimeFormats", nio,
             ]),
         .target(
+            name: "KubernetesAPI",
+            dependencies: [
+                "Addressing", "Bytes", "CPlatform", "Files", "HTTPClient", "StrictJSON", "TextArmor", "Transport",
+                "YAMLGuard", crypto, nio, nioHTTP1, nioPosix, nioSSL,
+            ]),
+        .target(
             name: "KubernetesKeys",
             dependencies: [
                 "Administration", "Bytes", "ClientAPI", "KeyModel", "KubernetesKMS", "KubernetesRewrite",
@@ -457,8 +463,8 @@ let package = Package(
         .target(
             name: "KubernetesRewrite",
             dependencies: [
-                "Addressing", "Bytes", "CPlatform", "Files", "HTTPClient", "StrictJSON", "TextArmor", "TimeFormats",
-                "Transport", "YAMLGuard", crypto, nio, nioHTTP1, nioPosix, nioSSL,
+                "Addressing", "Bytes", "Files", "HTTPClient", "KubernetesAPI", "StrictJSON", "TimeFormats", "YAMLGuard",
+                crypto,
             ]),
         .target(
             name: "KubernetesSetup",
@@ -499,11 +505,12 @@ let package = Package(
                 "Addressing", "Administration", "AuditExport", "AuditFormats", "Authority", "Backup", "BackupJobs",
                 "Bytes", "CacheSidecar", "CertificateJobs", "ClientAPI", "ClientSigning", "Compliance", "ConsoleServer",
                 "CPlatform", "Enrollment", "FailoverProxy", "Files", "HTTPServer", "Identity", "KeyCrypto",
-                "KeyFormats", "KeyJobs", "KeyModel", "KubernetesKeys", "KubernetesRewrite", "KubernetesSetup",
-                "KubernetesStorage", "LocalDeployment", "LocalJobs", "ObjectStorage", "PKCS11Daemon", "ProgramSupport",
-                "RecoveryPlanning", "SealControl", "Signer", "Sovereignty", "StreamEncryption", "StrictJSON",
-                "Telemetry", "TextArmor", "TimeFormats", "Topology", "TopologyJobs", "TraceContext", "Transport",
-                "VaultMigration", "Verification", "YAMLGuard", arguments, asn1, logging, nio, nioPosix, protobuf,
+                "KeyFormats", "KeyJobs", "KeyModel", "KubernetesAPI", "KubernetesKeys", "KubernetesRewrite",
+                "KubernetesSetup", "KubernetesStorage", "LocalDeployment", "LocalJobs", "ObjectStorage", "PKCS11Daemon",
+                "ProgramSupport", "RecoveryPlanning", "SealControl", "Signer", "Sovereignty", "StreamEncryption",
+                "StrictJSON", "Telemetry", "TextArmor", "TimeFormats", "Topology", "TopologyJobs", "TraceContext",
+                "Transport", "VaultMigration", "Verification", "YAMLGuard", arguments, asn1, logging, nio, nioPosix,
+                protobuf,
             ]),
         .executableTarget(
             name: "claviger-database",
@@ -609,12 +616,12 @@ let package = Package(
                 "CacheSidecar", "CFuzzer", "ClientAPI", "Cluster", "Compliance", "CPlatform", "DatabaseServing",
                 "Enrollment", "FederationOperations", "Files", "HTTPFormats", "HTTPServer", "Identity",
                 "InMemoryTables", "KeyCrypto", "KeyFormats", "KeyModel", "KeyOperations", "KeyReplication", "KMIP",
-                "KMIPClient", "KubernetesKMS", "KubernetesRewrite", "KubernetesStorage", "LeaseOperations",
-                "LoginOperations", "MountOperations", "NodeEndpoints", "Peering", "PKCS11Daemon", "PolicyText", "Raft",
-                "RequestSigning", "Sealing", "SecretOperations", "ServiceCore", "Serving", "Sovereignty", "Storage",
-                "StreamEncryption", "StrictJSON", "TextArmor", "Topology", "TraceContext", "TransitOperations",
-                "Transport", "TTLV", "UnaryGRPC", "VaultAPI", "VaultMigration", "WebTokens", "Wire", "YAMLGuard", asn1,
-                nio, nioEmbedded, nioHPACK, nioHTTP1, nioSSL, protobuf,
+                "KMIPClient", "KubernetesAPI", "KubernetesKMS", "KubernetesRewrite", "KubernetesStorage",
+                "LeaseOperations", "LoginOperations", "MountOperations", "NodeEndpoints", "Peering", "PKCS11Daemon",
+                "PolicyText", "Raft", "RequestSigning", "Sealing", "SecretOperations", "ServiceCore", "Serving",
+                "Sovereignty", "Storage", "StreamEncryption", "StrictJSON", "TextArmor", "Topology", "TraceContext",
+                "TransitOperations", "Transport", "TTLV", "UnaryGRPC", "VaultAPI", "VaultMigration", "WebTokens",
+                "Wire", "YAMLGuard", asn1, nio, nioEmbedded, nioHPACK, nioHTTP1, nioSSL, protobuf,
             ]),
         .testTarget(
             name: "IntegrationTests",
@@ -920,8 +927,8 @@ let rooms: KeyValuePairs = [
     ],
     "Sources/Tools": [
         "Administration", "AuditExport", "BackupJobs", "CConsoleFiles", "CertificateJobs", "ConsoleServer", "EtcdAPI",
-        "KeyJobs", "KubernetesKeys", "KubernetesRewrite", "KubernetesSetup", "KubernetesStorage", "LocalJobs",
-        "TopologyJobs", "VaultMigration",
+        "KeyJobs", "KubernetesAPI", "KubernetesKeys", "KubernetesRewrite", "KubernetesSetup", "KubernetesStorage",
+        "LocalJobs", "TopologyJobs", "VaultMigration",
     ],
     "Sources/Programs": ["claviger", "claviger-database", "claviger-kms-plugin", "clavigerd"],
     "Tests/Harness": ["EtcdClient", "FederationHarness", "InMemoryTables", "ServiceHarness", "TestSupport"],

@@ -2,6 +2,7 @@ import Administration
 import ArgumentParser
 import CPlatform
 import FoundationEssentials
+import KubernetesAPI
 import KubernetesKeys
 import KubernetesRewrite
 import ProgramSupport

@@ -1,4 +1,5 @@
 import HTTPClient
+import KubernetesAPI
 import YAMLGuard
 
 /// Walks through the objects of one resource, has `ObjectWriter` write each, and counts the outcomes.
@@ -150,7 +151,7 @@ struct ResourceRewriter {
         guard let first = unexamined.first, let last = unexamined.last, (try? writer.get())?.examines != false else {
             return
         }
-        throw RewriteFailure(
+        throw KubernetesFailure(
             "the rewrite has stopped, because a mutating webhook or policy may have begun to change \(resource.name). "
                 + "Check the last \(unexamined.count) that were written, from \(Excerpt.of(first, atMost: 320)) to "
                 + "\(Excerpt.of(last, atMost: 320)). Then run the command again, which compares each object")

@@ -1,3 +1,5 @@
+package import KubernetesAPI
+
 /// Brings the objects of a cluster to the present versions of its keys, once every API server writes with those.
 package final class Rewrite {
     /// What the operator can choose.
@@ -73,7 +75,7 @@ package final class Rewrite {
                 start = rotation.agreement
             }
         }
-        throw RewriteFailure("a key was rotated during each of \(Self.maximumPasses) passes; run the command again")
+        throw KubernetesFailure("a key was rotated during each of \(Self.maximumPasses) passes; run the command again")
     }
 
     /// Custom resources that serve no version are not discovered, but their objects stay in etcd.
@@ -111,7 +113,7 @@ package final class Rewrite {
         let activity = StorageActivity(from: start.survey, to: end.survey, keys: start.keys)
         guard !activity.hasOtherVersionWritten else {
             try checkpoint.remove()
-            throw RewriteFailure("an API server wrote with an earlier version meanwhile; run the command again")
+            throw KubernetesFailure("an API server wrote with an earlier version meanwhile; run the command again")
         }
         var isCheckpointValid = true
         for rewriter in finished {
@@ -144,7 +146,7 @@ package final class Rewrite {
                     addProblem(refusal.message, of: resource)
                     continue
                 }
-                throw RewriteFailure(
+                throw KubernetesFailure(
                     "finding the encrypted resources requires get and list on all resources, and \(resource.name) is "
                         + "forbidden; name the resources of the EncryptionConfiguration with --resource")
             }
@@ -152,7 +154,7 @@ package final class Rewrite {
         let activity = StorageActivity(
             from: start.survey, to: try await agreement(still: start).survey, keys: start.keys)
         guard activity.countsByResource else {
-            throw RewriteFailure(
+            throw KubernetesFailure(
                 "API servers before Kubernetes 1.32 do not tell which resources they encrypt; name the resources of "
                     + "the EncryptionConfiguration with --resource")
         }
@@ -215,7 +217,7 @@ package final class Rewrite {
             if obstacles.isEmpty { return Agreement(keys: keys, survey: survey) }
             guard ContinuousClock.now < deadline else {
                 let heading = "\(consequence), because not every API server is known to use the present version:"
-                throw RewriteFailure(([heading] + obstacles).joined(separator: "\n  "))
+                throw KubernetesFailure(([heading] + obstacles).joined(separator: "\n  "))
             }
             if obstacles != told { tell(.waiting(obstacles)) }
             told = obstacles

@@ -1,5 +1,6 @@
 import Addressing
 import HTTPClient
+import KubernetesAPI
 import TimeFormats
 import YAMLGuard
 
@@ -153,8 +154,8 @@ final class ServerSurveyor {
         }
     }
 
-    private static func forbidden(_ answer: HTTPAnswer) -> RewriteFailure {
-        RewriteFailure(
+    private static func forbidden(_ answer: HTTPAnswer) -> KubernetesFailure {
+        KubernetesFailure(
             "the API servers cannot be checked: \(answer.refusal). Grant the roles in "
                 + "topology/kubernetes/rewrite-rbac.yaml")
     }

@@ -1,4 +1,5 @@
 import HTTPClient
+import KubernetesAPI
 import StrictJSON
 import YAMLGuard
 
@@ -40,7 +41,7 @@ struct ObjectWriter {
         self.planner = planner
     }
 
-    /// Throws `RewriteFailure` if the write has changed a field after all, so that no further object suffers.
+    /// Throws `KubernetesFailure` if the write has changed a field after all, so that no further object suffers.
     ///
     /// - Parameter object: as it was listed before this writer was made.
     func write(_ object: ObjectMetadata, sending send: Send) async throws -> Outcome {
@@ -95,7 +96,7 @@ struct ObjectWriter {
         let answer = try await send(APIRequest(target: path, patch: patch))
         let actual = FieldChange.all(from: before, to: try Self.fields(of: answer))
         guard actual.isEmpty else {
-            throw RewriteFailure(
+            throw KubernetesFailure(
                 "the rewrite has stopped, because the API server has changed \(resource.name) "
                     + "\(Excerpt.of(object.fullName, atMost: 320)) although its dry run had not "
                     + "(\(FieldChange.summary(of: actual))). Check that object, and exempt this user from the "

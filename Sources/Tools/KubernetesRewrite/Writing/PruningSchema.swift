@@ -1,3 +1,4 @@
+import KubernetesAPI
 package import StrictJSON
 
 /// The part of a custom resource's schema that decides which fields the API server drops.

@@ -1,5 +1,6 @@
 import Crypto
 import FoundationEssentials
+import KubernetesAPI
 import StrictJSON
 import YAMLGuard
 

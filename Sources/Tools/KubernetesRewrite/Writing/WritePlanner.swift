@@ -1,4 +1,5 @@
 import HTTPClient
+import KubernetesAPI
 import StrictJSON
 
 /// Asks the cluster what could change the objects of a resource when they are written.

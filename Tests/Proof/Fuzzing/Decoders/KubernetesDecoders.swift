@@ -1,5 +1,6 @@
 import Bytes
 import Foundation
+import KubernetesAPI
 import KubernetesRewrite
 import KubernetesStorage
 

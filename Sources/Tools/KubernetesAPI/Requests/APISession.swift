@@ -1,5 +1,5 @@
 import FoundationEssentials
-import HTTPClient
+package import HTTPClient
 import NIOCore
 import NIOHTTP1
 import NIOPosix
@@ -10,13 +10,13 @@ import Transport
 import YAMLGuard
 
 /// The user's present credentials, which all connections of a run share.
-final class APISession {
-    let access: ClusterAccess
+package final class APISession {
+    package let access: ClusterAccess
     private(set) var credentials: UserCredentials
     /// By the required name. Making one reads all authorities.
     private var verifications: [String?: ForeignServerTLS] = [:]
 
-    init(_ access: ClusterAccess) throws {
+    package init(_ access: ClusterAccess) throws {
         self.access = access
         credentials = try access.credentials()
         // A damaged certificate or key is reported before any server is called.
@@ -39,14 +39,14 @@ final class APISession {
 }
 
 /// A request has no answer.
-struct NoAnswer: Error, CustomStringConvertible {
-    let description: String
+package struct NoAnswer: Error, CustomStringConvertible {
+    package let description: String
     /// Whether another attempt would end in the same way.
     let isFinal: Bool
 }
 
 /// Requests to one address, one at a time. They share a connection, so a load balancer passes them to one server.
-final class APIConnection {
+package final class APIConnection {
     /// The metrics of a large cluster are the longest answer.
     private static let maximumAnswerBytes = 128 << 20
 
@@ -56,21 +56,21 @@ final class APIConnection {
     /// The client certificate that the connections show.
     private var certificate: PEMText?
 
-    init(to address: APIServerAddress, session: APISession) {
+    package init(to address: APIServerAddress, session: APISession) {
         self.address = address
         self.session = session
     }
 
     /// Renews the credentials if they have expired, and once if they are refused. Throws `HTTPFailure.tooLarge`,
-    /// `NoAnswer` or `RewriteFailure`.
-    func send(_ request: APIRequest) async throws -> HTTPAnswer {
+    /// `NoAnswer` or `KubernetesFailure`.
+    package func send(_ request: APIRequest) async throws -> HTTPAnswer {
         if let expiry = session.credentials.expiry, expiry <= .now { try session.renew() }
         var answer = try await exchange(request)
         guard answer.code == 401 else { return answer }
         try session.renew()
         answer = try await exchange(request)
         guard answer.code != 401 else {
-            throw RewriteFailure("\(address) refuses the credentials; check that 'kubectl auth whoami' works")
+            throw KubernetesFailure("\(address) refuses the credentials; check that 'kubectl auth whoami' works")
         }
         return answer
     }
@@ -78,13 +78,14 @@ final class APIConnection {
     private func exchange(_ request: APIRequest) async throws -> HTTPAnswer {
         var headers: HTTPHeaders = ["host": address.authority, "user-agent": "claviger", "accept": request.accept]
         if let token = session.credentials.token { headers.add(name: "authorization", value: "Bearer \(token)") }
-        let body = request.patch?.bytes ?? []
-        if request.patch != nil {
-            headers.add(name: "content-type", value: "application/merge-patch+json")
+        let body = request.body?.bytes ?? []
+        if request.body != nil {
+            let type = request.method == .PATCH ? "application/merge-patch+json" : "application/json"
+            headers.add(name: "content-type", value: type)
             headers.add(name: "content-length", value: "\(body.count)")
         }
         let head = HTTPRequestHead(
-            version: .http1_1, method: request.patch == nil ? .GET : .PATCH, uri: address.prefix + request.target,
+            version: .http1_1, method: request.method, uri: address.prefix + request.target,
             headers: headers)
         let open = try openConnections()
         do {

@@ -99,11 +99,11 @@ struct CredentialPlugin {
         return credentials
     }
 
-    private func failure(_ problem: String) -> RewriteFailure {
-        RewriteFailure("the kubeconfig's credential plugin \(Excerpt.of(command, atMost: 200)) \(problem)")
+    private func failure(_ problem: String) -> KubernetesFailure {
+        KubernetesFailure("the kubeconfig's credential plugin \(Excerpt.of(command, atMost: 200)) \(problem)")
     }
 
-    private func output() throws(RewriteFailure) -> [UInt8] {
+    private func output() throws(KubernetesFailure) -> [UInt8] {
         var ends: [Int32] = [0, 0]
         guard pipe(&ends) == 0 else { throw failure("cannot be started: \(SystemError.phrase)") }
         defer { close(ends[0]) }

@@ -19,7 +19,7 @@ package struct Kubeconfig {
     package func entries(context name: String?) throws -> (cluster: YAMLFields, user: YAMLFields?) {
         let current = try documents.lazy.compactMap { try $0.member("current-context")?.text() }.first
         guard let name = name ?? current else {
-            throw RewriteFailure("the kubeconfig has no current context; name one with --context")
+            throw KubernetesFailure("the kubeconfig has no current context; name one with --context")
         }
         let context = try entry("context", named: name).supported("cluster", "user", "namespace")
         let cluster = try entry("cluster", named: context.required("cluster").text()).supported(
@@ -36,7 +36,7 @@ package struct Kubeconfig {
         var server: APIServerAddress
         do {
             server = try APIServerAddress(parsing: url.text())
-        } catch let failure as RewriteFailure {
+        } catch let failure as KubernetesFailure {
             throw url.error(failure.description)
         }
         // An IPv6 address may stand in brackets.
@@ -80,7 +80,7 @@ package struct Kubeconfig {
             return entry
         }
         let known = names.isEmpty ? "none" : Excerpt.of(names.joined(separator: ", "), atMost: 300)
-        throw RewriteFailure("the kubeconfig has no \(kind) '\(Excerpt.of(name))'; it has \(known)")
+        throw KubernetesFailure("the kubeconfig has no \(kind) '\(Excerpt.of(name))'; it has \(known)")
     }
 }
 

@@ -19,12 +19,12 @@ package struct APIServerAddress: HTTPEndpoint, Hashable, Sendable, CustomStringC
     let prefix: String
 
     /// Errors never quote the text, because it may contain a password.
-    package init(parsing text: String) throws(RewriteFailure) {
+    package init(parsing text: String) throws(KubernetesFailure) {
         guard let url = WebURL(text), url.query.isEmpty else {
-            throw RewriteFailure("the address must be a URL such as https://10.0.0.11:6443")
+            throw KubernetesFailure("the address must be a URL such as https://10.0.0.11:6443")
         }
         guard url.isProtected else {
-            throw RewriteFailure("plain HTTP would expose the credentials, so it requires a loopback address")
+            throw KubernetesFailure("plain HTTP would expose the credentials, so it requires a loopback address")
         }
         usesTLS = url.usesTLS
         host = url.host
@@ -56,7 +56,7 @@ package struct ClusterAccess {
     /// Nil for the system's authorities.
     let authorities: PEMText?
     /// Tells clusters apart even if they have the same address, as all have from within a pod.
-    let fingerprint: String
+    package let fingerprint: String
     /// Is called again when a server refuses the credentials, because tokens and certificates are renewed.
     let credentials: () throws -> UserCredentials
 
@@ -77,7 +77,7 @@ package struct ClusterAccess {
         var files = kubeconfig.map { [$0] } ?? []
         if files.isEmpty, let list = environment["KUBECONFIG"], !list.isEmpty {
             files = list.split(separator: ":").map(String.init).filter(TextFile.exists)
-            guard !files.isEmpty else { throw RewriteFailure("KUBECONFIG names no file that exists: \(list)") }
+            guard !files.isEmpty else { throw KubernetesFailure("KUBECONFIG names no file that exists: \(list)") }
         }
         if files.isEmpty, let home = environment["HOME"], TextFile.exists("\(home)/.kube/config") {
             files = ["\(home)/.kube/config"]
@@ -88,7 +88,7 @@ package struct ClusterAccess {
         }
         guard context == nil, let host = environment["KUBERNETES_SERVICE_HOST"],
             let port = environment["KUBERNETES_SERVICE_PORT"].flatMap({ Int($0) })
-        else { throw RewriteFailure("no kubeconfig was found; name one with --kubeconfig or in KUBECONFIG") }
+        else { throw KubernetesFailure("no kubeconfig was found; name one with --kubeconfig or in KUBECONFIG") }
         let authorityFile = "\(accountFolder)/ca.crt"
         return ClusterAccess(
             server: try APIServerAddress(parsing: "https://\(HostPort(host: host, port: port))"),
@@ -101,10 +101,10 @@ package struct ClusterAccess {
     }
 
     /// Drops the white space around a token, and refuses what could not stand in a header.
-    static func token(_ text: String, source: String) throws(RewriteFailure) -> String {
+    static func token(_ text: String, source: String) throws(KubernetesFailure) -> String {
         let words = text.split(whereSeparator: \.isWhitespace)
         guard words.count == 1, words[0].utf8.allSatisfy({ (0x21...0x7E).contains($0) }) else {
-            throw RewriteFailure("\(source): the token must be one word of printable ASCII")
+            throw KubernetesFailure("\(source): the token must be one word of printable ASCII")
         }
         return String(words[0])
     }

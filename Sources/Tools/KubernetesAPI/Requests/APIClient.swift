@@ -1,8 +1,8 @@
-import HTTPClient
+package import HTTPClient
 import NIOHTTP1
 
 /// Sends requests at a limited rate, and retries what may pass. Every request can be repeated safely.
-final class APIClient {
+package final class APIClient {
     /// With doubling pauses, the attempts outlast the restart of an API server.
     private static let attempts = 10
     private static let longestOwnPause = Duration.seconds(30)
@@ -10,21 +10,21 @@ final class APIClient {
     /// One object can be refused for good by its webhook. So many requests in a row mean that the server is down.
     private static let maximumUnserved = 3
 
-    let requestsPerSecond: Int
+    package let requestsPerSecond: Int
     private let connection: APIConnection
     private let interval: Duration
     private var nextSlot = ContinuousClock.now
     private var hasBeenAnswered = false
     private var unserved = 0
 
-    init(session: APISession, requestsPerSecond: Int) {
+    package init(session: APISession, requestsPerSecond: Int) {
         connection = APIConnection(to: session.access.server, session: session)
         self.requestsPerSecond = requestsPerSecond
         interval = .seconds(1) / requestsPerSecond
     }
 
     /// Returns the last answer, which may be a refusal.
-    func send(_ request: APIRequest) async throws -> HTTPAnswer {
+    package func send(_ request: APIRequest) async throws -> HTTPAnswer {
         var attempt = 1
         while true {
             var pause = min(.milliseconds(Int.random(in: 100...150) << attempt), Self.longestOwnPause)
@@ -36,7 +36,7 @@ final class APIClient {
                 if attempt >= attempts {
                     unserved = isBusy ? unserved + 1 : 0
                     guard unserved >= Self.maximumUnserved else { return answer }
-                    throw RewriteFailure("\(connection.address) is unavailable: \(answer.refusal)")
+                    throw KubernetesFailure("\(connection.address) is unavailable: \(answer.refusal)")
                 }
                 let asked = answer.head.headers.first(name: "retry-after").flatMap { UInt32($0) } ?? 0
                 pause = max(pause, min(.seconds(asked), Self.longestAskedPause))

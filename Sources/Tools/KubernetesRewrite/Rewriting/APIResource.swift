@@ -1,3 +1,4 @@
+import KubernetesAPI
 import YAMLGuard
 
 /// A kind of object that the cluster stores.
@@ -90,7 +91,7 @@ struct APIResource: Hashable {
     }
 
     /// The group may be left out if the name is unambiguous without it.
-    static func named(_ name: String, among all: [APIResource]) throws(RewriteFailure) -> APIResource {
+    static func named(_ name: String, among all: [APIResource]) throws(KubernetesFailure) -> APIResource {
         if let exact = all.first(where: { $0.name == name }) { return exact }
         let matches = all.filter { $0.plural == name }
         guard matches.count == 1 else {
@@ -99,7 +100,7 @@ struct APIResource: Hashable {
                 ? "write it in the plural, as in secrets or widgets.example.com. A custom resource must be "
                     + "installed, and must serve a version"
                 : "write one of \(Excerpt.of(matches.map(\.name).joined(separator: ", "), atMost: 400))"
-            throw RewriteFailure("the cluster has no resource '\(Excerpt.of(name))' that can be rewritten; \(advice)")
+            throw KubernetesFailure("the cluster has no resource '\(Excerpt.of(name))' that can be rewritten; \(advice)")
         }
         return matches[0]
     }
