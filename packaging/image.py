@@ -37,7 +37,8 @@ def archive(files: Mapping[str, bytes], folders: Iterable[Path] = ()) -> bytes:
             entry.mode = 0o755 if data is None or data.startswith(b"\x7fELF") else 0o644
             entry.size, entry.mtime = len(data or b""), EPOCH
             if name == DATA:
-                entry.uid, entry.gid, entry.mode = USER, USER, 0o700
+                # OpenShift chooses any user, and puts it into the group 0.
+                entry.uid, entry.gid, entry.mode = USER, 0, 0o770
             tar.addfile(entry, io.BytesIO(data or b""))
     return buffer.getvalue()
 

@@ -6,6 +6,6 @@ struct KubernetesCommand: ParsableCommand {
         commandName: "kubernetes", abstract: "Sets up Kubernetes clusters, and tracks the key versions that they need.",
         subcommands: [
             Setup.self, Inspect.self, RewriteObjects.self, ClusterRecordCommands.List.self,
-            ClusterRecordCommands.Forget.self,
+            ClusterRecordCommands.Forget.self, Release.self,
         ])
 }

@@ -10,9 +10,15 @@ package import Verification
 /// What `claviger doctor` asks of a federation.
 package struct Examination {
     private let without: [String]
+    private let readsPolicies: Bool
 
-    /// - Parameter without: the regions that the federation must be able to lose now.
-    package init(without: [String] = []) { self.without = without }
+    /// - Parameters:
+    ///   - without: the regions that the federation must be able to lose now.
+    ///   - readsPolicies: false for a caller that may not, and whose every attempt would be recorded as denied.
+    package init(without: [String] = [], readsPolicies: Bool = true) {
+        self.without = without
+        self.readsPolicies = readsPolicies
+    }
 
     /// Judges the caller's identity and the federation. `withClient` runs its argument with a client.
     package func diagnosis(
@@ -23,7 +29,7 @@ package struct Examination {
         Self.examine(identity, &diagnosis)
         let health: FederationHealth
         do {
-            health = try await withClient { try await ask($0) }
+            health = try await withClient { try await self.health(by: $0) }
         } catch  where error is ClientError || error is CommandFailure || error is LocatedError {
             let isRefused = (error as? ClientError)?.code == .stale
             diagnosis.add(
@@ -40,7 +46,8 @@ package struct Examination {
         return diagnosis
     }
 
-    private func ask(_ client: FailoverClient) async throws -> FederationHealth {
+    /// Asks every node. Throws if the federation does not answer, or has no nodes yet.
+    package func health(by client: FailoverClient) async throws -> FederationHealth {
         let survey = try await FederationSurvey.take(client)
         // A caller without the right to ask learns nothing, which must not read as an outage of every node.
         if survey.federation.groups.isEmpty { _ = try survey.answers[survey.federation.answeredBy]?.get() }
@@ -71,7 +78,9 @@ package struct Examination {
             }
             health.nodes[index].facts.foreignAuthorities = foreign
         }
-        health.policyFindings = await NarrowingForbid.findings(atFeatureLevel: health.featureLevel, by: client)
+        if readsPolicies {
+            health.policyFindings = await NarrowingForbid.findings(atFeatureLevel: health.featureLevel, by: client)
+        }
         health.unchecked = unchecked
         return health
     }

@@ -27,6 +27,8 @@ package struct Rollout {
         case fail(String)
     }
 
+    private typealias Spared = (node: String, since: Duration)
+
     private enum Matter: Hashable {
         case start(String)
         case leave(String)
@@ -47,7 +49,7 @@ package struct Rollout {
     private var stoppedPods: [String: Set<String>] = [:]
     /// The nodes that the directory has listed. They stay members while it does not answer.
     private var members: Set<String> = []
-    private var spared: (node: String, since: Duration)?
+    private var spared: Spared?
 
     package init(_ rules: Rules) { self.rules = rules }
 
@@ -74,7 +76,7 @@ package struct Rollout {
         if let unapplied = outdated.first(where: isUnapplied) { return stop(unapplied, heedingBudget: false) }
         switch federation {
         case .success(let view):
-            return restartOne(of: outdated, own: pods.map(\.node), in: view, spared: former)
+            return restartOne(of: outdated, among: pods, in: view, spared: former)
         case .failure(let failure):
             let text = "\(first.node) is not restarted while the doctor cannot ask the federation: \(failure.reason)"
             return wait(for: .leave(first.node), text)
@@ -123,7 +125,7 @@ package struct Rollout {
     // MARK: The federation
 
     private mutating func restartOne(
-        of outdated: [NodePod], own: [String], in view: FederationView, spared former: (node: String, since: Duration)?
+        of outdated: [NodePod], among pods: [NodePod], in view: FederationView, spared former: Spared?
     ) -> Step {
         var stranger = RestartVerdict()
         stranger.isOut = true
@@ -145,12 +147,15 @@ package struct Rollout {
         guard now - since >= Self.settling else {
             return wait(for: .leave(node), "the federation must be able to spare \(node) for a few seconds")
         }
-        let turns = Turns(of: own, among: view.verdicts.keys)
-        guard verdict.isOut || turns.admit(view.period) else {
+        // A node that is ready may be out of reach only for this hook, so others may be counting on it.
+        let turns = Turns(of: pods.map(\.node), among: view.verdicts.keys)
+        guard verdict.isOut && !pod.isReady || turns.admit(view.period) else {
             let text = "\(node) waits for its turn among the clusters, in which the doctor must answer within 10 s"
             return wait(for: .turn(node), text, longerBy: turns.round * 2)
         }
-        return stop(pod, heedingBudget: pod.isReady && !rules.ignoresBudget)
+        // The budget takes a new node for one that is down. It then refuses drains too, so none can get in between.
+        let isBudgetOfUse = !rules.ignoresBudget && !pods.contains(where: isUnapplied)
+        return stop(pod, heedingBudget: pod.isReady && isBudgetOfUse)
     }
 
     // MARK: Limits
