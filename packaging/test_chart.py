@@ -9,41 +9,7 @@ from pathlib import Path
 from typing import Any
 
 import yaml  # type: ignore[import-untyped]
-
-ROOT = Path(__file__).resolve().parent.parent
-KUBERNETES = ROOT / "topology/kubernetes"
-FULL = yaml.safe_load((KUBERNETES / "chart/ci/full-values.yaml").read_text())
-JOB = {"placement": "eu", "endpoints": ["eu-1:7201"], "identitySecret": "id", "to": "/b", "shares": "/s"}
-PROXY = FULL["proxies"][0]
-ON = {"enabled": True}
-
-
-def helm(values: dict[str, Any], release: str = "claviger") -> subprocess.CompletedProcess[str]:
-    command = ["helm", "template", release, str(KUBERNETES / "chart"), "--namespace", "keys", "--values", "-"]
-    return subprocess.run(command, input=json.dumps(values), capture_output=True, text=True, check=False)
-
-
-def of_kind(kind: str, text: str) -> dict[str, Any]:
-    return {item["metadata"]["name"]: item for item in yaml.safe_load_all(text) if item and item["kind"] == kind}
-
-
-def render(kind: str, values: dict[str, Any], release: str = "claviger") -> dict[str, Any]:
-    result = helm(values, release)
-    if result.returncode != 0:
-        raise AssertionError(result.stderr)
-    return of_kind(kind, result.stdout)
-
-
-def nodes(count: int) -> dict[str, Any]:
-    return {"nodes": [{"name": f"n{number}", "region": "r"} for number in range(count)]}
-
-
-def named(items: list[Any], name: str) -> Any:
-    return next(item for item in items if item["name"] == name)
-
-
-def pod(workload: Any) -> Any:
-    return workload["spec"].get("jobTemplate", workload)["spec"]["template"]["spec"]
+from chart_rendering import FULL, JOB, KUBERNETES, ON, PROXY, ROOT, helm, named, nodes, of_kind, pod, render
 
 
 class Plugin(unittest.TestCase):
@@ -120,9 +86,10 @@ class KeyServices(unittest.TestCase):
     def test_a_node_gets_its_own_account_and_a_token_where_its_seal_reads(self) -> None:
         template = render("StatefulSet", FULL)["claviger-eu-1"]["spec"]["template"]
         node = template["spec"]
+        self.assertEqual(node["serviceAccountName"], "claviger-eu-1")
         account = render("ServiceAccount", FULL)[node["serviceAccountName"]]
         self.assertEqual(
-            account["metadata"], {"name": "claviger-eu-1", "annotations": {"example.org/role": "claviger"}}
+            account["metadata"]["annotations"], {"example.org/role": "claviger"} | FULL["commonAnnotations"]
         )
         self.assertFalse(node["automountServiceAccountToken"])
         (token,) = [item["serviceAccountToken"] for item in named(node["volumes"], "tokens")["projected"]["sources"]]
@@ -358,8 +325,10 @@ class Jobs(unittest.TestCase):
 
     def test_the_examples_of_the_manual_render(self) -> None:
         for page in ("reference/helm-chart.md", "guides/running-the-proxy.md"):
-            (example,) = re.findall(r"```yaml\n(.*?)```", (ROOT / "docs" / page).read_text(), re.DOTALL)
-            self.assertEqual(helm(nodes(3) | yaml.safe_load(example)).stderr, "")
+            examples = re.findall(r"```yaml\n(.*?)```", (ROOT / "docs" / page).read_text(), re.DOTALL)
+            self.assertTrue(examples)
+            for example in examples:
+                self.assertEqual(helm(nodes(3) | yaml.safe_load(example)).stderr, "")
 
 
 class Guides(unittest.TestCase):
@@ -367,7 +336,7 @@ class Guides(unittest.TestCase):
         folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
         (folder / "topology").symlink_to(ROOT / "topology")
         (folder / "topology.yaml").symlink_to(ROOT / "topology/three.yaml")
-        for page in ("kubernetes-nodes.md", "kubernetes-jobs.md"):
+        for page in ("kubernetes-nodes.md", "kubernetes-jobs.md", "kubernetes-upgrades.md"):
             text = (ROOT / "docs/guides" / page).read_text()
             steps = re.findall(r"```sh\n(.*?)```\s*```text\n(.*?)```", text, re.DOTALL)
             self.assertTrue(steps)
@@ -377,6 +346,3 @@ class Guides(unittest.TestCase):
                     result = subprocess.run(shell, cwd=folder, capture_output=True, text=True, check=False)
                     self.assertEqual(result.returncode, int("# exits with 1" in commands), result.stderr)
                     self.assertRegex(result.stdout + result.stderr, ".*".join(map(re.escape, shown.split("..."))))
-
-
-unittest.main()

@@ -1,12 +1,15 @@
 import Addressing
 import Administration
 import ArgumentParser
+import CertificateJobs
 import ClientAPI
+import Enrollment
 import FoundationEssentials
 import Identity
 import KubernetesAPI
 import KubernetesRelease
 import ProgramSupport
+import Topology
 
 extension KubernetesCommand {
     /// `claviger kubernetes release`
@@ -107,8 +110,8 @@ extension KubernetesCommand.Release {
         @Option(name: .customLong("ca"), help: ArgumentHelp("With --signer: its authorities.", valueName: "file"))
         var authorities: String?
 
-        @Option(help: ArgumentHelp("With --signer: the name to ask for.", valueName: "uri"))
-        var name: String?
+        @Option(help: ArgumentHelp("With --signer: the name to ask for.", valueName: "uri"), transform: { try SPIFFEID($0) })
+        var name: SPIFFEID?
 
         @Option(help: ArgumentHelp("With --signer: the token of the pod's service account.", valueName: "file"))
         var tokenFile: String?
@@ -117,7 +120,7 @@ extension KubernetesCommand.Release {
             guard (1...86_400).contains(wait) else {
                 throw ValidationError("--wait: \(wait) is not in the range 1 to 86400")
             }
-            guard [authorities, name, tokenFile].allSatisfy({ ($0 == nil) == (signer == nil) }) else {
+            guard [authorities, name?.uri, tokenFile].allSatisfy({ ($0 == nil) == (signer == nil) }) else {
                 throw ValidationError("--signer, --ca, --name and --token-file are valid only together")
             }
             guard global.trust == nil else {
@@ -142,7 +145,10 @@ extension KubernetesCommand.Release {
         }
 
         private func enrollment(into identity: IdentityDirectory) throws -> (() async throws -> Void)? {
-            ENROLL
+            guard let signer, let authorities, let name, let tokenFile else { return nil }
+            let enrollment = try IdentityEnrollment(
+                of: name, into: identity, signer: signer, authorityFile: authorities, credential: .token(file: tokenFile))
+            return { _ = try await enrollment.run(waiting: .zero) { _ in } }
         }
     }
 }

@@ -1,14 +1,52 @@
-# Takes every branch of the templates that the plain manifests do not.
-image: {tag: next, pullSecrets: [{name: registry}]}
+# With the other files here, it takes every branch of the templates that the plain manifests do not.
+image:
+  tag: next
+  digest: sha256:0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef
+  pullPolicy: IfNotPresent
+  pullSecrets: [{name: registry}]
 nodes:
   - {name: eu-1, region: eu-west-1, zone: eu-west-1a}
   - {name: eu-2, region: eu-west-1, nodeSelector: {pool: keys}, tolerations: [{key: keys, operator: Exists}]}
-  - {name: "3", region: eu-north-1, seals: {passphrase: false}}
+  - name: "3"
+    region: eu-north-1
+    seals: {passphrase: false}
+    identitySecret: three-tls
+    service: {annotations: {example.org/address: 192.0.2.3}, nodePorts: {peer: 30101, api: 30201, http: 30701}}
+    storage: {data: 50Gi}
+    salvage: [old-3]
+    pod:
+      args: [--log-level=info]
+      resources: {requests: {cpu: 500m}}
+      containers: [{name: agent, image: "registry.example/agent:1"}]
 topology: |
   cluster: {name: shop}
   trustDomain: keys.example
 signer: admin:7401
-service: {type: LoadBalancer, annotations: {example.org/internal: "true"}}
+upgrade: {enabled: true, identitySecret: upgrade-tls, waitSeconds: 600, allowOutage: true}
+disruptionBudget: {probe: true}
+priorityClassName: keys
+commonLabels: {example.org/team: security}
+commonAnnotations: {example.org/owner: ann}
+pods:
+  all:
+    annotations: {sidecar.istio.io/inject: "false"}
+    tolerations: [{key: platform, operator: Exists}]
+    affinity:
+      nodeAffinity:
+        requiredDuringSchedulingIgnoredDuringExecution:
+          nodeSelectorTerms:
+            - matchExpressions: [{key: pool, operator: In, values: [keys]}]
+            - matchExpressions: [{key: spare, operator: Exists}]
+  nodes:
+    topologySpreadConstraints: [{topologyKey: rack, maxSkew: 1, whenUnsatisfiable: ScheduleAnyway}]
+  hooks: {priorityClassName: hooks}
+serviceMonitor: {enabled: true, labels: {release: prometheus}, interval: 30s}
+service:
+  type: LoadBalancer
+  annotations: {example.org/internal: "true"}
+  loadBalancerClass: example.org/internal
+  loadBalancerSourceRanges: [192.0.2.0/24]
+  externalTrafficPolicy: Local
 storage: {className: fast}
 plugin: {enabled: true, healthPort: 7312, metricsPort: 7311}
 seals:

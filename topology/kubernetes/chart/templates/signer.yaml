@@ -7,6 +7,9 @@
 {{- fail "signerServer needs authoritySecret, a Secret with the files of the authority's folder" }}
 {{- end }}
 {{- if and $signer.files (not $signer.callers) }}{{ fail "signerServer.files needs signerServer.callers" }}{{ end }}
+{{- if and $signer.callers (not $signer.endpoints) }}
+{{- fail "signerServer.callers needs signerServer.endpoints, at which the signer learns what is revoked" }}
+{{- end }}
 {{- $name := printf "%s-signer" .Release.Name }}
 {{- $labels := printf "{app.kubernetes.io/name: claviger-signer, app.kubernetes.io/instance: %q}" .Release.Name }}
 {{- $object := dict "root" . "name" $name "labels" $labels }}
