@@ -9,7 +9,7 @@ from pathlib import Path
 from typing import Any
 
 import yaml  # type: ignore[import-untyped]
-from chart_rendering import FULL, JOB, KUBERNETES, ON, PROXY, ROOT, helm, named, nodes, of_kind, pod, render
+from chart_rendering import ENROLLED, FULL, JOB, KUBERNETES, ON, PROXY, ROOT, helm, named, nodes, of_kind, pod, render
 
 
 class Plugin(unittest.TestCase):
@@ -332,10 +332,15 @@ class Jobs(unittest.TestCase):
 
 
 class Guides(unittest.TestCase):
+    def test_the_readme_has_the_values_of_the_guide(self) -> None:
+        (example,) = re.findall(r"```yaml\n(.*?)```", (KUBERNETES / "chart/README.md").read_text(), re.DOTALL)
+        self.assertIn(example, (ROOT / "docs/guides/kubernetes-nodes.md").read_text())
+
     def test_helm_prints_what_the_guides_show(self) -> None:
         folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
         (folder / "topology").symlink_to(ROOT / "topology")
         (folder / "topology.yaml").symlink_to(ROOT / "topology/three.yaml")
+        (folder / "ca.pem").write_text(ENROLLED["enrollment"]["authorities"])
         for page in ("kubernetes-nodes.md", "kubernetes-jobs.md", "kubernetes-upgrades.md"):
             text = (ROOT / "docs/guides" / page).read_text()
             steps = re.findall(r"```sh\n(.*?)```\s*```text\n(.*?)```", text, re.DOTALL)
