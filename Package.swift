@@ -461,6 +461,13 @@ let package = Package(
                 "KubernetesStorage", "ProgramSupport",
             ]),
         .target(
+            name: "KubernetesRelease",
+            dependencies: [
+                "Addressing", "Administration", "Bytes", "ClientAPI", "Files", "HTTPClient", "Identity",
+                "KubernetesAPI", "ProgramSupport", "Sealing", "StrictJSON", "Telemetry", "Topology", "Verification",
+                "YAMLGuard", nio, nioHTTP1, nioSSL,
+            ]),
+        .target(
             name: "KubernetesRewrite",
             dependencies: [
                 "Addressing", "Bytes", "Files", "HTTPClient", "KubernetesAPI", "StrictJSON", "TimeFormats", "YAMLGuard",
@@ -505,12 +512,12 @@ let package = Package(
                 "Addressing", "Administration", "AuditExport", "AuditFormats", "Authority", "Backup", "BackupJobs",
                 "Bytes", "CacheSidecar", "CertificateJobs", "ClientAPI", "ClientSigning", "Compliance", "ConsoleServer",
                 "CPlatform", "Enrollment", "FailoverProxy", "Files", "HTTPServer", "Identity", "KeyCrypto",
-                "KeyFormats", "KeyJobs", "KeyModel", "KubernetesAPI", "KubernetesKeys", "KubernetesRewrite",
-                "KubernetesSetup", "KubernetesStorage", "LocalDeployment", "LocalJobs", "ObjectStorage", "PKCS11Daemon",
-                "ProgramSupport", "RecoveryPlanning", "SealControl", "Signer", "Sovereignty", "StreamEncryption",
-                "StrictJSON", "Telemetry", "TextArmor", "TimeFormats", "Topology", "TopologyJobs", "TraceContext",
-                "Transport", "VaultMigration", "Verification", "YAMLGuard", arguments, asn1, logging, nio, nioPosix,
-                protobuf,
+                "KeyFormats", "KeyJobs", "KeyModel", "KubernetesAPI", "KubernetesKeys", "KubernetesRelease",
+                "KubernetesRewrite", "KubernetesSetup", "KubernetesStorage", "LocalDeployment", "LocalJobs",
+                "ObjectStorage", "PKCS11Daemon", "ProgramSupport", "RecoveryPlanning", "SealControl", "Signer",
+                "Sovereignty", "StreamEncryption", "StrictJSON", "Telemetry", "TextArmor", "TimeFormats", "Topology",
+                "TopologyJobs", "TraceContext", "Transport", "VaultMigration", "Verification", "YAMLGuard", arguments,
+                asn1, logging, nio, nioPosix, protobuf,
             ]),
         .executableTarget(
             name: "claviger-database",
@@ -781,6 +788,9 @@ let package = Package(
                 "Topology", "Transport", "UnaryGRPC", "YAMLGuard", crypto, logging, nio, nioPosix, protobuf,
             ],
             exclude: ["interop"]),
+        .testTarget(
+            name: "KubernetesReleaseTests",
+            dependencies: ["KubernetesRelease", "StrictJSON", "Topology", "Verification"]),
         .testTarget(name: "KubernetesRewriteTests", dependencies: ["KubernetesRewrite", "StrictJSON"]),
         .testTarget(
             name: "LeaseOperationsTests",
@@ -927,8 +937,8 @@ let rooms: KeyValuePairs = [
     ],
     "Sources/Tools": [
         "Administration", "AuditExport", "BackupJobs", "CConsoleFiles", "CertificateJobs", "ConsoleServer", "EtcdAPI",
-        "KeyJobs", "KubernetesAPI", "KubernetesKeys", "KubernetesRewrite", "KubernetesSetup", "KubernetesStorage",
-        "LocalJobs", "TopologyJobs", "VaultMigration",
+        "KeyJobs", "KubernetesAPI", "KubernetesKeys", "KubernetesRelease", "KubernetesRewrite", "KubernetesSetup",
+        "KubernetesStorage", "LocalJobs", "TopologyJobs", "VaultMigration",
     ],
     "Sources/Programs": ["claviger", "claviger-database", "claviger-kms-plugin", "clavigerd"],
     "Tests/Harness": ["EtcdClient", "FederationHarness", "InMemoryTables", "ServiceHarness", "TestSupport"],

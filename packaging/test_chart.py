@@ -341,7 +341,7 @@ class Guides(unittest.TestCase):
         (folder / "topology").symlink_to(ROOT / "topology")
         (folder / "topology.yaml").symlink_to(ROOT / "topology/three.yaml")
         (folder / "ca.pem").write_text(ENROLLED["enrollment"]["authorities"])
-        for page in ("kubernetes-nodes.md", "kubernetes-jobs.md", "kubernetes-upgrades.md"):
+        for page in ("kubernetes-nodes.md", "kubernetes-jobs.md", "kubernetes-upgrades.md", "kubernetes-volumes.md"):
             text = (ROOT / "docs/guides" / page).read_text()
             steps = re.findall(r"```sh\n(.*?)```\s*```text\n(.*?)```", text, re.DOTALL)
             self.assertTrue(steps)

@@ -68,7 +68,9 @@ class Options(unittest.TestCase):
             if name == PLUGIN:
                 continue
             spec = template["spec"]
-            self.assertLessEqual(set(spec["securityContext"]), {"runAsNonRoot", "seccompProfile", "fsGroupChangePolicy"})
+            self.assertLessEqual(
+                set(spec["securityContext"]), {"runAsNonRoot", "seccompProfile", "fsGroupChangePolicy"}
+            )
             self.assertLessEqual({key for volume in spec.get("volumes", []) for key in volume}, allowed)
             for container in spec.get("initContainers", []) + spec["containers"]:
                 self.assertEqual(container["securityContext"]["capabilities"], {"drop": ["ALL"]})

@@ -75,7 +75,9 @@ class Hooks(unittest.TestCase):
         made = objects(FULL)
         copy, job = made["ConfigMap", "claviger-check"], made["Job", "claviger-check"]
         self.assertEqual(copy["data"]["topology.yaml"], FULL["topology"])
-        self.assertEqual(copy["data"]["eu-1.seals.yaml"], made["ConfigMap", "claviger-eu-1-seals"]["data"]["seals.yaml"])
+        self.assertEqual(
+            copy["data"]["eu-1.seals.yaml"], made["ConfigMap", "claviger-eu-1-seals"]["data"]["seals.yaml"]
+        )
         for item in (copy, job):
             self.assertEqual(item["metadata"]["annotations"]["helm.sh/hook"], "pre-install,pre-upgrade,pre-rollback")
         expected = {"--topology=/etc/claviger/new/topology.yaml", "--node=3", "--http-port=7701"}
@@ -124,7 +126,9 @@ class Hooks(unittest.TestCase):
 
     def test_a_budget_that_refuses_all_and_a_foreign_config_map(self) -> None:
         made = objects(nodes(1) | HOOKS | {"disruptionBudget": {"minAvailable": 1}})
-        self.assertLessEqual({"--ignore-budget", "--follow-config-map"}, set(arguments(made["Job", "claviger-upgrade"])))
+        self.assertLessEqual(
+            {"--ignore-budget", "--follow-config-map"}, set(arguments(made["Job", "claviger-upgrade"]))
+        )
         resources = [rule["resources"] for rule in made["Role", "claviger-upgrade"]["rules"]]
         self.assertEqual(resources, [["statefulsets"], ["pods"], ["configmaps"]])
         self.assertIn("--topology=/etc/claviger/topology/topology.yaml", arguments(made["Job", "claviger-check"]))
@@ -162,7 +166,11 @@ class Enrollment(unittest.TestCase):
             self.assertEqual(helm(ENROLLED | {"topology": text}).stderr, "")
 
     def test_passphrases_come_from_a_hook_that_cannot_read_or_replace_one(self) -> None:
-        values = ENROLLED | {"nodes": [*ENROLLED["nodes"], FULL["nodes"][2]], "seals": FULL["seals"], "ports": FULL["ports"]}
+        values = ENROLLED | {
+            "nodes": [*ENROLLED["nodes"], FULL["nodes"][2]],
+            "seals": FULL["seals"],
+            "ports": FULL["ports"],
+        }
         made = objects(values | {"service": {"type": "NodePort"}})
         secrets, claims = made["Role", "claviger-passphrases"]["rules"]
         self.assertEqual(secrets["verbs"], ["create"])

@@ -157,6 +157,22 @@ def test_doubtful_options_get_a_warning(machine: Federation) -> None:
     assert all(text in warnings for text in ("no key encrypts secrets", "its only endpoint", "a cluster's DNS"))
 
 
+def test_nodes_that_may_run_in_the_cluster_get_a_warning(machine: Federation) -> None:
+    text = (
+        (ROOT / "topology/three.yaml").read_text(encoding="utf-8").replace("host: 127.0.0.1", "host: eu-1.keys.svc", 1)
+    )
+    (machine.folder / "inside.yaml").write_text(text, encoding="utf-8")
+    options = [
+        "--topology=inside.yaml",
+        "--endpoint=10.0.0.1:7201",
+        "--image=claviger",
+        "--out=etc",
+        "--machine=a",
+        KEY,
+    ]
+    assert "whose Secrets they encrypt" in machine.claviger("kubernetes", "setup", "prod", *options).stderr
+
+
 def test_the_policy_allows_what_a_plugin_does_and_nothing_else(shared_federation: Federation, tenant: str) -> None:
     cluster = tenant.rpartition("/")[2]
     key = f"{tenant}/kubernetes"

@@ -5,8 +5,8 @@
 apiVersion: apps/v1
 kind: DaemonSet
 metadata:
-  name: claviger-kms-plugin
-  labels: {app.kubernetes.io/name: claviger-kms-plugin, app.kubernetes.io/instance: "claviger"}
+  name: "claviger-kms-plugin"
+  labels: {"app.kubernetes.io/instance":"claviger","app.kubernetes.io/name":"claviger-kms-plugin"}
 spec:
   minReadySeconds: 30
   selector:

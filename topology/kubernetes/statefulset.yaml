@@ -1,31 +1,31 @@
 # Made from the chart by packaging/test-kubernetes --update; see docs/guides/kubernetes-nodes.md.
 ---
-# Source: claviger/templates/nodes.yaml
+# Source: claviger/templates/nodes/budget.yaml
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
-  name: claviger-nodes
+  name: "claviger-nodes"
 spec:
   # All nodes in this cluster but one. maxUnavailable would not count a node whose StatefulSet is scaled to zero.
   minAvailable: 2
   selector:
     matchLabels: {app.kubernetes.io/name: clavigerd, app.kubernetes.io/instance: "claviger"}
 ---
-# Source: claviger/templates/nodes.yaml
+# Source: claviger/templates/nodes/seals.yaml
 apiVersion: v1
 kind: ConfigMap
 metadata:
-  name: claviger-eu-1-seals
-  labels: {app.kubernetes.io/name: clavigerd, app.kubernetes.io/instance: "claviger", claviger/node: "eu-1"}
+  name: "claviger-eu-1-seals"
+  labels: {"app.kubernetes.io/instance":"claviger","app.kubernetes.io/name":"clavigerd","claviger/node":"eu-1"}
 data:
   seals.yaml: "seals: {}"
 ---
-# Source: claviger/templates/nodes.yaml
+# Source: claviger/templates/nodes/services.yaml
 apiVersion: v1
 kind: Service
 metadata:
-  name: claviger-eu-1
-  labels: {app.kubernetes.io/name: clavigerd, app.kubernetes.io/instance: "claviger", claviger/node: "eu-1"}
+  name: "claviger-eu-1"
+  labels: {"app.kubernetes.io/instance":"claviger","app.kubernetes.io/name":"clavigerd","claviger/node":"eu-1"}
   annotations: {}
 spec:
   type: ClusterIP
@@ -36,13 +36,13 @@ spec:
     - {name: peer, port: 7101}
     - {name: api, port: 7201}
 ---
-# Source: claviger/templates/nodes.yaml
+# Source: claviger/templates/nodes/statefulsets.yaml
 # One for each node: a node has its own region and Secret, and any one of them may be removed.
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
-  name: claviger-eu-1
-  labels: {app.kubernetes.io/name: clavigerd, app.kubernetes.io/instance: "claviger", claviger/node: "eu-1"}
+  name: "claviger-eu-1"
+  labels: {"app.kubernetes.io/instance":"claviger","app.kubernetes.io/name":"clavigerd","claviger/node":"eu-1"}
 spec:
   replicas: 1
   serviceName: claviger-eu-1
@@ -52,7 +52,7 @@ spec:
     matchLabels: {app.kubernetes.io/name: clavigerd, app.kubernetes.io/instance: "claviger", claviger/node: "eu-1"}
   template:
     metadata:
-      labels: {app.kubernetes.io/name: clavigerd, app.kubernetes.io/instance: "claviger", claviger/node: "eu-1"}
+      labels: {"app.kubernetes.io/instance":"claviger","app.kubernetes.io/name":"clavigerd","claviger/node":"eu-1"}
     spec:
       automountServiceAccountToken: false
       enableServiceLinks: false
@@ -72,9 +72,9 @@ spec:
         runAsUser: 65532
         runAsGroup: 65532
         fsGroup: 65532
+        seccompProfile: {type: RuntimeDefault}
         # Otherwise each start would open the node's files to the group.
         fsGroupChangePolicy: OnRootMismatch
-        seccompProfile: {type: RuntimeDefault}
       containers:
         - name: node
           command: [clavigerd]

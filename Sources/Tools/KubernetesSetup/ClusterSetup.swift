@@ -14,6 +14,8 @@ package struct ClusterSetup: Sendable {
         package var keys: [KeyAssignment] = []
         package var trustDomain = ""
         package var endpoints: [HostPort] = []
+        /// The hosts of the topology's nodes, which the endpoints need not name.
+        package var nodeHosts: [String] = []
         /// Nearest first.
         package var regions: [String] = []
         package var image = ""
@@ -62,6 +64,11 @@ package struct ClusterSetup: Sendable {
         var warnings: [String] = []
         if !keys.contains(where: { $0.resources.contains(where: \.coversSecrets) }) {
             warnings.append("no key encrypts secrets")
+        }
+        if let host = settings.nodeHosts.first(where: { $0.hasSuffix(".svc") || $0.contains(".svc.") }) {
+            warnings.append(
+                "the topology has a node at the Service \(host). If that is in this cluster, each would wait for the "
+                    + "other after a power cut: never run nodes in a cluster whose Secrets they encrypt")
         }
         if Set(settings.endpoints).count == 1 {
             warnings.append("the plugin cannot start while its only endpoint is down; name a node in each cloud")

@@ -4,7 +4,8 @@ import Testing
 
 @Suite("What the objects say of a node's pod")
 struct NodePodTests {
-    private static let crashed = #""lastState": {"terminated": {"exitCode": 2, "reason": "Error", "message": "a\nb\n"}}"#
+    private static let crashed =
+        #""lastState": {"terminated": {"exitCode": 2, "reason": "Error", "message": "a\nb\n"}}"#
     private static let backingOff = #""state": {"waiting": {"reason": "CrashLoopBackOff", "message": "back-off"}}"#
     private static let waiting = #"{"name": "node", "state": {"waiting": {"reason": "PodInitializing"}}}"#
 
@@ -75,7 +76,9 @@ struct NodePodTests {
         #expect(try read(more: #""deletionTimestamp": "x","#).state == .absent("its former pod is stopping"))
     }
 
-    @Test(arguments: [("01", "f:data", true), ("02", "f:data", false), ("03", "f:data", false), ("03", "f:metadata", true)])
+    @Test(arguments: [
+        ("01", "f:data", true), ("02", "f:data", false), ("03", "f:data", false), ("03", "f:metadata", true),
+    ])
     func changeOfConfigMap(day: String, field: String, isCurrent: Bool) throws {
         let topology = #"""
             {"metadata": {"creationTimestamp": "2026-01-01T00:00:00Z",

@@ -20,18 +20,19 @@ struct ReleaseCheckTests {
           - {name: c, number: 3, region: south, host: c.example}
         """
 
-    @Test(arguments: [
-        ("b.example", "other.example", []),
-        ("httpPort", "peerPort: 30101, listenPorts: {peer: 7101, api: 7201}, httpPort", []),
-        ("httpPort", "peerPort: 30101, httpPort", ["listens at the peer port 30101, but ports.peer is 7101"]),
-        ("httpPort", "metricsPort: 9000, httpPort", ["listens at the metrics port 9000"]),
-        (", httpPort: 7701", "", ["has no http port"]),
-        ("name: a,", "name: d,", ["the topology has no node a", "no node of the topology is"]),
-        ("name: shop", "name: shpo", ["changes the cluster of node a"]),
-        ("number: 1", "number: 4", ["changes the number of node a"]),
-        ("west", "east", ["changes the region of node a", "no node of the topology is"]),
-        ("keys.example", "key.example", ["changes the trust domain and cluster", "no node of the topology is"]),
-    ] as [(String, String, [String])])
+    @Test(
+        arguments: [
+            ("b.example", "other.example", []),
+            ("httpPort", "peerPort: 30101, listenPorts: {peer: 7101, api: 7201}, httpPort", []),
+            ("httpPort", "peerPort: 30101, httpPort", ["listens at the peer port 30101, but ports.peer is 7101"]),
+            ("httpPort", "metricsPort: 9000, httpPort", ["listens at the metrics port 9000"]),
+            (", httpPort: 7701", "", ["has no http port"]),
+            ("name: a,", "name: d,", ["the topology has no node a", "no node of the topology is"]),
+            ("name: shop", "name: shpo", ["changes the cluster of node a"]),
+            ("number: 1", "number: 4", ["changes the number of node a"]),
+            ("west", "east", ["changes the region of node a", "no node of the topology is"]),
+            ("keys.example", "key.example", ["changes the trust domain and cluster", "no node of the topology is"]),
+        ] as [(String, String, [String])])
     func topology(written: String, replacement: String, expected: [String]) throws {
         let check = ReleaseCheck(
             nodes: ["a"], ports: .init(peer: 7101, api: 7201, metrics: 7301, http: 7701),
@@ -43,9 +44,10 @@ struct ReleaseCheckTests {
         for (problem, words) in zip(problems, expected) { #expect(problem.contains(words)) }
     }
 
-    @Test(arguments: [
-        (201, false, .created), (409, false, .kept), (409, true, .kept), (201, true, .lost), (403, false, nil),
-    ] as [(UInt, Bool, PassphraseSecrets.Outcome?)])
+    @Test(
+        arguments: [
+            (201, false, .created), (409, false, .kept), (409, true, .kept), (201, true, .lost), (403, false, nil),
+        ] as [(UInt, Bool, PassphraseSecrets.Outcome?)])
     func passphrase(code: UInt, hasVolume: Bool, outcome: PassphraseSecrets.Outcome?) {
         #expect(PassphraseSecrets.Outcome(code: code, hasVolume: hasVolume) == outcome)
     }

@@ -131,12 +131,16 @@ struct RolloutTests {
 
     @Test("fail with the cause of a pod that they have replaced") func failure() {
         let others = [Self.old("b"), Self.old("c")]
-        let taken = steps([([Self.old("a", Self.crash)] + others, Self.away), ([Self.new("a", Self.crash)] + others, Self.away)])
+        let taken = steps([
+            ([Self.old("a", Self.crash)] + others, Self.away), ([Self.new("a", Self.crash)] + others, Self.away),
+        ])
         #expect(taken == [.delete("a"), .fail("a does not start: no such flag")])
     }
 
     @Test("do not replace a pod that has failed before their eyes") func firstInstall() {
-        let taken = steps([([Self.new("a", .starting("pulling"))], Self.away), ([Self.new("a", Self.crash)], Self.away)])
+        let taken = steps([
+            ([Self.new("a", .starting("pulling"))], Self.away), ([Self.new("a", Self.crash)], Self.away),
+        ])
         #expect(taken.last == .fail("a does not start: no such flag"))
     }
 

@@ -79,7 +79,8 @@ extension KubernetesCommand.Release {
             commandName: "restart",
             abstract: "Restarts the pods of nodes that are out of date, one at a time, and waits until all run.",
             discussion: "A node restarts only while the doctor finds that the federation can spare it. The command "
-                + "exits with 1 and the cause if a pod does not start. It is safe to interrupt it, and to run it again.")
+                + "exits with 1 and the cause if a pod does not start. It is safe to interrupt it, and to run it again."
+        )
 
         @OptionGroup var global: GlobalOptions
         @OptionGroup var options: ReleaseOptions
@@ -110,7 +111,9 @@ extension KubernetesCommand.Release {
         @Option(name: .customLong("ca"), help: ArgumentHelp("With --signer: its authorities.", valueName: "file"))
         var authorities: String?
 
-        @Option(help: ArgumentHelp("With --signer: the name to ask for.", valueName: "uri"), transform: { try SPIFFEID($0) })
+        @Option(
+            help: ArgumentHelp("With --signer: the name to ask for.", valueName: "uri"), transform: { try SPIFFEID($0) }
+        )
         var name: SPIFFEID?
 
         @Option(help: ArgumentHelp("With --signer: the token of the pod's service account.", valueName: "file"))
@@ -124,7 +127,8 @@ extension KubernetesCommand.Release {
                 throw ValidationError("--signer, --ca, --name and --token-file are valid only together")
             }
             guard global.trust == nil else {
-                throw ValidationError("--trust is not supported here, because a partner cannot ask for the nodes' health")
+                throw ValidationError(
+                    "--trust is not supported here, because a partner cannot ask for the nodes' health")
             }
         }
 
@@ -132,7 +136,9 @@ extension KubernetesCommand.Release {
             let identity = try global.identityDirectory()
             var endpoints = try global.endpoint.map { try ClientEndpoint(typed: $0, in: "--endpoint") }
             if endpoints.isEmpty { endpoints = try EnvironmentVariable.endpoints() }
-            guard !endpoints.isEmpty || topology != nil else { throw ValidationError("specify --endpoint or --topology") }
+            guard !endpoints.isEmpty || topology != nil else {
+                throw ValidationError("specify --endpoint or --topology")
+            }
             var rules = Rollout.Rules(patience: .seconds(wait))
             rules.allowsOutage = allowOutage
             rules.ignoresBudget = ignoreBudget
@@ -147,7 +153,8 @@ extension KubernetesCommand.Release {
         private func enrollment(into identity: IdentityDirectory) throws -> (() async throws -> Void)? {
             guard let signer, let authorities, let name, let tokenFile else { return nil }
             let enrollment = try IdentityEnrollment(
-                of: name, into: identity, signer: signer, authorityFile: authorities, credential: .token(file: tokenFile))
+                of: name, into: identity, signer: signer, authorityFile: authorities,
+                credential: .token(file: tokenFile))
             return { _ = try await enrollment.run(waiting: .zero) { _ in } }
         }
     }

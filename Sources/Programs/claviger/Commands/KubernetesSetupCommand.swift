@@ -144,6 +144,7 @@ extension KubernetesCommand {
             settings.keys = keys
             settings.trustDomain = domain
             settings.endpoints = try endpoints(of: federation)
+            settings.nodeHosts = federation?.nodes.map(\.host) ?? []
             settings.regions = regions
             settings.image = image
             settings.folder = try Self.absolute(out, of: "--out")

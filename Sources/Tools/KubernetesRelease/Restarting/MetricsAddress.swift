@@ -19,7 +19,8 @@ struct MetricsAddress: HTTPEndpoint, Equatable, Sendable {
         let connections = HTTPConnections(endpoint: self, tls: nil, requiresCloseNotify: false)
         func get(_ path: String) async -> HTTPAnswer? {
             let head = HTTPRequestHead(version: .http1_1, method: .GET, uri: path, headers: ["host": "\(address)"])
-            return try? await connections.exchange(head, body: [], limit: Self.maximumAnswerBytes, patience: .seconds(3))
+            return try? await connections.exchange(
+                head, body: [], limit: Self.maximumAnswerBytes, patience: .seconds(3))
         }
         guard let readiness = await get("/readyz"), let metrics = await get("/metrics"), metrics.head.status == .ok
         else { return NodeReport(.silent, complaint: "its metrics port \(address) does not answer the hook") }

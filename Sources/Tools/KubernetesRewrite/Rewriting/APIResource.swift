@@ -100,7 +100,8 @@ struct APIResource: Hashable {
                 ? "write it in the plural, as in secrets or widgets.example.com. A custom resource must be "
                     + "installed, and must serve a version"
                 : "write one of \(Excerpt.of(matches.map(\.name).joined(separator: ", "), atMost: 400))"
-            throw KubernetesFailure("the cluster has no resource '\(Excerpt.of(name))' that can be rewritten; \(advice)")
+            throw KubernetesFailure(
+                "the cluster has no resource '\(Excerpt.of(name))' that can be rewritten; \(advice)")
         }
         return matches[0]
     }
