@@ -41,7 +41,8 @@ struct NodePodTests {
         ),
         (
             #"""
-            "containerStatuses": [{"name": "node", "state": {"waiting": {"reason": "ImagePullBackOff", "message": "x"}}}]
+            "containerStatuses": [
+                {"name": "node", "state": {"waiting": {"reason": "ImagePullBackOff", "message": "x"}}}]
             """#, .failed("container node: ImagePullBackOff: x")
         ),
         (
@@ -56,7 +57,8 @@ struct NodePodTests {
         status: String = "", revision: String = "2", seen: Int = 7, more: String = "", topology: String? = nil
     ) throws -> NodePod {
         let set = #"""
-            {"metadata": {"name": "r-a", "generation": 7}, "status": {"observedGeneration": \#(seen), "updateRevision": "2"}}
+            {"metadata": {"name": "r-a", "generation": 7},
+                "status": {"observedGeneration": \#(seen), "updateRevision": "2"}}
             """#
         let pod = #"""
             {"metadata": {\#(more) "name": "r-a-0", "uid": "u", "creationTimestamp": "2027-01-02T00:00:00Z",

@@ -79,7 +79,7 @@ extension KubernetesCommand.Release {
             commandName: "restart",
             abstract: "Restarts the pods of nodes that are out of date, one at a time, and waits until all run.",
             discussion: "A node restarts only while the doctor finds that the federation can spare it. The command "
-                + "exits with 1 and the cause if a pod does not start. It is safe to interrupt it, and to run it again."
+                + "exits with 1 and the cause if a pod does not start. It is safe to interrupt and to repeat."
         )
 
         @OptionGroup var global: GlobalOptions
