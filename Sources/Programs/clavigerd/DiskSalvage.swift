@@ -6,6 +6,7 @@ import KeyCrypto
 import KeyModel
 import KeyReplication
 import Logging
+import ProgramSupport
 import Raft
 import RemnantOperations
 import Sealing
@@ -115,18 +116,15 @@ struct DiskSalvage {
         guard let resolved = realpath(original, nil), depth < 8 else { throw NodeFailure("\(original) leads nowhere") }
         defer { free(resolved) }
         let path = String(cString: resolved)
-        var status = stat()
-        guard stat(path, &status) == 0 else { throw NodeFailure("\(original) cannot be read") }
-        switch status.st_mode & S_IFMT {
-        case S_IFDIR:
+        guard let facts = FileFacts(following: path) else { throw NodeFailure("\(original) cannot be read") }
+        if facts.isDirectory {
             try PrivateFile.makeDirectory(target)
             for name in try FileManager.default.contentsOfDirectory(atPath: path) where name != "lost+found" {
                 try copyTree(from: "\(path)/\(name)", to: "\(target)/\(name)", depth: depth + 1)
             }
-        case S_IFREG:
+        } else if facts.kind == .regular {
             try FileManager.default.copyItem(atPath: path, toPath: target)
             chmod(target, 0o600)
-        default: break
         }
     }
 
@@ -135,16 +133,14 @@ struct DiskSalvage {
         guard TextFile.exists(copy) else { return }
         for file in try FileManager.default.subpathsOfDirectory(atPath: copy)
         where file.hasPrefix("secrets/") || EpochStore.fileNames.contains(where: file.hasSuffix) {
-            var status = stat()
-            guard lstat("\(copy)/\(file)", &status) == 0, status.st_mode & S_IFMT == S_IFREG else { continue }
+            guard FileFacts(path: "\(copy)/\(file)")?.kind == .regular else { continue }
             try SecretFile.erase("\(copy)/\(file)")
         }
         try FileManager.default.removeItem(atPath: copy)
     }
 
-    private static func identity(of path: String) -> [UInt] {
-        var status = stat()
-        return stat(path, &status) == 0 ? [status.st_dev, status.st_ino] : []
+    private static func identity(of path: String) -> [UInt64] {
+        FileFacts(following: path).map { [$0.device, $0.inode] } ?? []
     }
 
     // MARK: Opening
