@@ -11,7 +11,7 @@ import YAMLGuard
 
 /// Runs beside a database. It alone has the administrator's password, and it alone links the databases' libraries.
 @main
-struct DatabaseProgram: AsyncParsableCommand {
+struct DatabaseProgram: AsyncParsableCommand, ServerCommand {
     static let configuration = CommandConfiguration(
         commandName: "claviger-database",
         abstract: "Creates and removes the leased accounts of PostgreSQL or MariaDB, and rotates standing passwords.",

@@ -10,7 +10,7 @@ import UnixSignals
 
 /// The Kubernetes KMS v2 plugin: unix sockets towards the API server, the federation behind them.
 @main
-struct KMSPluginProgram: AsyncParsableCommand {
+struct KMSPluginProgram: AsyncParsableCommand, ServerCommand {
     static let configuration = CommandConfiguration(
         commandName: "claviger-kms-plugin",
         abstract: "Serves the Kubernetes KMS v2 protocol from keys of a Claviger federation.",

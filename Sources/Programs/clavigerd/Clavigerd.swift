@@ -1,6 +1,5 @@
 import ArgumentParser
 import CPlatform
-import Glibc
 import Logging
 import ProgramSupport
 import Sealing
@@ -11,7 +10,7 @@ import UnixSignals
 
 /// The node.
 @main
-struct Clavigerd: AsyncParsableCommand {
+struct Clavigerd: AsyncParsableCommand, ServerCommand {
     static let configuration = CommandConfiguration(
         commandName: "clavigerd", abstract: "Runs one node of a Claviger federation.",
         discussion: """
@@ -63,9 +62,6 @@ struct Clavigerd: AsyncParsableCommand {
 
     func run() async throws {
         LogBootstrap.start(level: LogBootstrap.level(named: logLevel) ?? .notice)
-        signal(SIGPIPE, SIG_IGN)
-        // Until the identity's reloader listens, a reload has nothing to do; it must not end the process.
-        signal(SIGHUP, SIG_IGN)
         _ = claviger_forbid_dumps()
         let logger = Logger(label: "clavigerd")
         var settings: NodeSettings

@@ -92,7 +92,8 @@ struct NodeService {
         try? await node.http?.loops.shutdownGracefully()
         try? await node.kmip?.loops.shutdownGracefully()
         try? await probeLoop.shutdownGracefully()
-        if ending == .renewed { ProcessRestart.begin() }
+        // The next process would not know of a signal that this one has taken.
+        if ending == .renewed, !Task.isShuttingDownGracefully { ProcessRestart.begin() }
         logger.notice("node stopped")
     }
 

@@ -40,6 +40,7 @@ struct NodeStart: Service {
     /// Returns false if the node is stopped first.
     private func unseal(_ seals: NodeSeals) async throws -> Bool {
         let obstacle = try await attempt(seals)
+        guard !isStopping else { return false }
         // Without a seals file there is nothing that could come back.
         if let obstacle, settings.seals.sealsPath == nil { throw NodeFailure(obstacle) }
         try refuseUnoptimizedBuildInProduction()
@@ -82,7 +83,7 @@ struct NodeStart: Service {
         let keyring = seals.keyring
         guard !keyring.isOpen else { return nil }
         do {
-            try await seals.perform { try keyring.beginOpening() }
+            try await beginOpening(seals)
         } catch let error as SealError where error.code != .refused {
             return error.description
         }
@@ -95,6 +96,18 @@ struct NodeStart: Service {
             let waiting = seal.kind == .escrow ? "unlock it with `\(unlock)`" : "the seal has not answered yet"
             return "seal \(seal.name): \(seal.proof.problem?.description ?? waiting)"
         }.joined(separator: "; ")
+    }
+
+    /// Returns at once when the node is stopped, because a passphrase can come from a pipe whose writer never writes.
+    /// What is left unfinished is what a crash would leave.
+    private func beginOpening(_ seals: NodeSeals) async throws {
+        let isOver = Latch()
+        let opening = Task {
+            defer { isOver.set() }
+            try await seals.perform { try seals.keyring.beginOpening() }
+        }
+        while !isOver.isSet, !isStopping { try? await Task.sleep(for: .milliseconds(5)) }
+        if isOver.isSet { try await opening.value }
     }
 
     private func pause(_ keyring: Keyring, until isOver: () -> Bool) async {

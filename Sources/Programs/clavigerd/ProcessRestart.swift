@@ -1,5 +1,6 @@
 import CPlatform
 import Glibc
+import ProgramSupport
 import Telemetry
 
 /// Replaces this process by a fresh one of the same program, arguments and pid.
@@ -10,10 +11,7 @@ enum ProcessRestart {
     static func begin() -> Never {
         ProcessLog.flush()
         guard claviger_close_on_exec(3) == 0 else { end("the process's file descriptors cannot be closed") }
-        // The mask of this thread is inherited: a thread of a pool has signals blocked that the new main thread needs.
-        var none = sigset_t()
-        sigemptyset(&none)
-        pthread_sigmask(SIG_SETMASK, &none, nil)
+        Signals.holdUntilNextProgram()
         var arguments: [UnsafeMutablePointer<CChar>?] = CommandLine.arguments.map { strdup($0) }
         arguments.append(nil)
         execv("/proc/self/exe", arguments)

@@ -29,6 +29,7 @@ package struct Program: Sendable {
 
     /// Does what the command line asks for.
     package func run<Root: ParsableCommand>(_ root: Root.Type) async -> Never {
+        Signals.prepare(for: root)
         StandardStreams.reserve()
         // A closed pipe is an error of a write like any other, so that what must be undone is undone first.
         signal(SIGPIPE, SIG_IGN)
@@ -37,6 +38,7 @@ package struct Program: Sendable {
             let typed = TypedArguments(Array(CommandLine.arguments.dropFirst()))
             var command = try typed.command(of: root)
             parsed = type(of: command)
+            Signals.adapt(to: type(of: command))
             for warning in typed.warnings(for: type(of: command)) { complain("warning: \(warning)") }
             if var waiting = command as? any AsyncParsableCommand {
                 try await waiting.run()

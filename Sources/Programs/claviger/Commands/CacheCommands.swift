@@ -4,7 +4,6 @@ import ArgumentParser
 import CPlatform
 import CacheSidecar
 import ClientAPI
-import Glibc
 import Logging
 import ProgramSupport
 import Sovereignty
@@ -18,7 +17,7 @@ struct CacheCommand: ParsableCommand {
         subcommands: [Serve.self])
 
     /// `claviger cache serve`
-    struct Serve: AsyncParsableCommand {
+    struct Serve: AsyncParsableCommand, ServerCommand {
         static let configuration = CommandConfiguration(
             commandName: "serve", abstract: "Offers the gRPC methods Seal and Open on a Unix socket.",
             discussion: """
@@ -74,8 +73,6 @@ struct CacheCommand: ParsableCommand {
 
         func run() async throws {
             guard claviger_forbid_dumps() == 0 else { throw CommandFailure("core dumps cannot be disabled") }
-            // Tools that renew certificates send this signal. The files are read again without it.
-            signal(SIGHUP, SIG_IGN)
             LogBootstrap.start(level: .notice)
             var settings = CacheServer.Settings(socket: try UnixSocketOptions(option: socket))
             settings.allowedUsers = allowUser.isEmpty ? nil : Set(allowUser)
@@ -94,7 +91,7 @@ struct CacheCommand: ParsableCommand {
         /// The sidecar starts during an outage too, because a pod that cannot start would not end one sooner.
         private static func serve(_ server: CacheServer, saying line: String) async throws {
             do {
-                try await Interruption.guarding(against: [SIGINT, SIGTERM]) {
+                try await Interruption.guarding {
                     try await server.run {
                         ServerOutput.announce(line)
                         ServiceManager.notify(.ready)

@@ -19,7 +19,7 @@ struct PKCS11Command: ParsableCommand {
         subcommands: [Serve.self])
 
     /// `claviger pkcs11 serve`
-    struct Serve: AsyncParsableCommand {
+    struct Serve: AsyncParsableCommand, ServerCommand {
         static let configuration = CommandConfiguration(
             commandName: "serve", abstract: "Shows the key pairs of a tenant as a token of libclaviger-pkcs11.so.",
             discussion: """
@@ -79,8 +79,6 @@ struct PKCS11Command: ParsableCommand {
         }
 
         func run() async throws {
-            // Tools that renew certificates send this signal. The files are read again without it.
-            signal(SIGHUP, SIG_IGN)
             LogBootstrap.start(level: .notice)
             let logger = Logger(label: "pkcs11")
             let settings = try settings()
@@ -100,7 +98,7 @@ struct PKCS11Command: ParsableCommand {
 
         private func serve(_ server: TokenServer, saying line: String) async throws {
             do {
-                try await Interruption.guarding(against: [SIGINT, SIGTERM]) {
+                try await Interruption.guarding {
                     try await server.listen()
                     ServerOutput.announce(line)
                     ServiceManager.notify(.ready)

@@ -2,7 +2,6 @@ import Addressing
 import Administration
 import ArgumentParser
 import FailoverProxy
-import Glibc
 import HTTPServer
 import Logging
 import ProgramSupport
@@ -11,7 +10,7 @@ import Telemetry
 import Transport
 
 /// `claviger proxy`
-struct ProxyCommand: AsyncParsableCommand {
+struct ProxyCommand: AsyncParsableCommand, ServerCommand {
     static let configuration = CommandConfiguration(
         commandName: "proxy",
         abstract: "Gives clients of the AWS KMS and Vault APIs one URL that survives the loss of a region.",
@@ -74,8 +73,6 @@ struct ProxyCommand: AsyncParsableCommand {
     }
 
     func run() async throws {
-        // Tools that renew certificates send this signal. The files are read again without it.
-        signal(SIGHUP, SIG_IGN)
         LogBootstrap.start(level: .notice)
         let logger = Logger(label: "proxy")
         let shown = try certificate.map(ServerCertificate.init(directory:))
@@ -89,7 +86,7 @@ struct ProxyCommand: AsyncParsableCommand {
         let watch = Task { await service.watchNodes() }
         defer { watch.cancel() }
         do {
-            try await Interruption.guarding(against: [SIGINT, SIGTERM]) {
+            try await Interruption.guarding {
                 _ = try await server.listen(at: listen)
                 let url = "\(shown == nil ? "http" : "https")://\(listen)"
                 ServerOutput.announce(

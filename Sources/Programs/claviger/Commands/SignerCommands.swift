@@ -14,7 +14,7 @@ import Telemetry
 import Topology
 
 extension AuthorityCommand {
-    struct Serve: AsyncParsableCommand {
+    struct Serve: AsyncParsableCommand, ServerCommand {
         static let configuration = CommandConfiguration(
             commandName: "serve", abstract: "Runs a signer, which lets nodes join and renews certificates.",
             discussion: "Before a renewal, the signer asks the nodes at --endpoint for the revocation list. Run the "

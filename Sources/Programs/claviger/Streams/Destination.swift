@@ -19,7 +19,7 @@ struct DestinationOptions: ParsableArguments {
     func open() throws -> Destination {
         guard let out, out != "-" else { return Destination(file: .standard) }
         let file = try OutputFile(path: out)
-        if let path = file.temporaryPath { SignalCleanup.remove(path) }
+        if let path = file.temporaryPath { Signals.removeAtEnd(path) }
         try file.requireDistinct(from: .standard)
         return Destination(file: file)
     }

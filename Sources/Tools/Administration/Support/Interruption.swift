@@ -1,4 +1,5 @@
 import Glibc
+import ProgramSupport
 import Synchronization
 
 /// Ends work in order when a signal asks the program to end.
@@ -9,10 +10,10 @@ package enum Interruption {
     /// Runs the body. A signal cancels it, and is thrown when the body has ended: the caller can then undo what must
     /// not outlive the program. `isStopped` has the effect of a signal when it returns true.
     package static func guarding<Result: Sendable>(
-        against signals: [Int32] = [SIGINT, SIGTERM, SIGHUP], or isStopped: @escaping @Sendable () -> Bool = { false },
+        or isStopped: @escaping @Sendable () -> Bool = { false },
         _ body: @escaping @Sendable () async throws -> Result
     ) async throws -> Result {
-        for number in signals {
+        for number in Signals.stopRequests {
             signal(number) { _ in Interruption.isRequested.store(true, ordering: .relaxed) }
         }
         return try await withThrowingTaskGroup(of: Result.self) { group in
