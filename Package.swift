@@ -61,8 +61,12 @@ let package = Package(
         .systemLibrary(name: "CSQLite", providers: [.apt(["libsqlite3-dev"])]),
         .target(name: "CTLSChains", dependencies: [nioSSL]),
         .systemLibrary(name: "CYAML", providers: [.apt(["libyaml-dev"])]),
+        .target(
+            name: "FileFollowing",
+            dependencies: ["Files", "ProgramSupport", "Telemetry", "Transport", logging, nioPosix]),
         .target(name: "Files"),
-        .target(name: "HTTPClient", dependencies: ["Addressing", "Transport", nio, nioHTTP1, nioPosix, nioSSL]),
+        .target(
+            name: "HTTPClient", dependencies: ["Addressing", "Files", "Transport", nio, nioHTTP1, nioPosix, nioSSL]),
         .target(name: "HTTPServer", dependencies: ["Addressing", "TraceContext", "Transport", deque, nio, nioHTTP1]),
         .target(name: "KMIPClient", dependencies: ["Addressing", "Transport", "TTLV", nio, nioPosix, nioSSL]),
         .target(name: "MetricsPort", dependencies: ["Addressing", "HTTPServer", nio, nioHTTP1]),
@@ -88,7 +92,7 @@ let package = Package(
         .target(
             name: "UnaryGRPC",
             dependencies: [
-                "Addressing", "Bytes", "Retrying", "TraceContext", "Transport", deque, nio, nioHPACK, nioHTTP2,
+                "Addressing", "Bytes", "Files", "Retrying", "TraceContext", "Transport", deque, nio, nioHPACK, nioHTTP2,
                 nioPosix, nioSSL, nioTLS,
             ]),
         // The archive, since machines that run programs need not have the library.
@@ -371,28 +375,29 @@ let package = Package(
         .target(
             name: "DatabaseServing",
             dependencies: [
-                "Addressing", "ClientAPI", "DatabasePasswords", "Files", "KeyModel", "MetricsPort", "Retrying",
-                "Sovereignty", "StrictJSON", "Telemetry", "TimeFormats", "Transport", "YAMLGuard", logging, nio,
-                nioPosix, protobuf,
+                "Addressing", "ClientAPI", "DatabasePasswords", "FileFollowing", "Files", "KeyModel", "MetricsPort",
+                "Retrying", "Sovereignty", "StrictJSON", "Telemetry", "TimeFormats", "Transport", "YAMLGuard", logging,
+                nio, nioPosix, protobuf,
             ]),
         .target(
             name: "FailoverProxy",
             dependencies: [
-                "Addressing", "Bytes", "HTTPClient", "HTTPFormats", "HTTPServer", "RequestSigning", "Telemetry",
-                "Transport", logging, nio, nioHTTP1, nioPosix, nioSSL,
+                "Addressing", "Bytes", "FileFollowing", "Files", "HTTPClient", "HTTPFormats", "HTTPServer",
+                "RequestSigning", "Telemetry", "Transport", logging, nio, nioHTTP1, nioPosix, nioSSL,
             ]),
         .target(
             name: "KubernetesKMS",
             dependencies: [
-                "Addressing", "Bytes", "ClientAPI", "Files", "MetricsPort", "Sovereignty", "Telemetry", "TimeFormats",
-                "TraceContext", "Transport", "UnaryGRPC", "YAMLGuard", crypto, logging, nio, nioPosix, protobuf,
+                "Addressing", "Bytes", "ClientAPI", "FileFollowing", "Files", "MetricsPort", "Sovereignty", "Telemetry",
+                "TimeFormats", "TraceContext", "Transport", "UnaryGRPC", "YAMLGuard", crypto, logging, nio, nioPosix,
+                protobuf,
             ],
             exclude: ["Protos"]),
         .target(
             name: "PKCS11Daemon",
             dependencies: [
-                "Bytes", "ClientAPI", "CPKCS11", "KeyFormats", "KeyModel", "Sovereignty", "Telemetry", "Transport",
-                asn1, crypto, logging, nio,
+                "Bytes", "ClientAPI", "CPKCS11", "FileFollowing", "Files", "KeyFormats", "KeyModel", "Sovereignty",
+                "Telemetry", "Transport", asn1, crypto, logging, nio,
             ]),
         .target(
             name: "Signer",
@@ -407,23 +412,24 @@ let package = Package(
         .target(
             name: "Administration",
             dependencies: [
-                "Addressing", "AuditFormats", "Backup", "Bytes", "ClientAPI", "Compliance", "Files", "HistoryMessages",
-                "HTTPClient", "Identity", "KeyCrypto", "KeyFormats", "KeyModel", "PolicyText", "ProgramSupport",
-                "RecoveryPlanning", "SealControl", "Sovereignty", "StreamEncryption", "StrictJSON", "TextArmor",
-                "TimeFormats", "Topology", "TraceContext", "Transport", "UnaryGRPC", "Verification", "YAMLGuard",
-                arguments, asn1, crypto, nio, nioHTTP1, protobuf, x509,
+                "Addressing", "AuditFormats", "Backup", "Bytes", "ClientAPI", "Compliance", "FileFollowing", "Files",
+                "HistoryMessages", "HTTPClient", "Identity", "KeyCrypto", "KeyFormats", "KeyModel", "PolicyText",
+                "ProgramSupport", "RecoveryPlanning", "SealControl", "Sovereignty", "StreamEncryption", "StrictJSON",
+                "TextArmor", "TimeFormats", "Topology", "TraceContext", "Transport", "UnaryGRPC", "Verification",
+                "YAMLGuard", arguments, asn1, crypto, nio, nioHTTP1, protobuf, x509,
             ]),
         .target(
             name: "AuditExport",
             dependencies: [
-                "Addressing", "Administration", "AuditFormats", "Bytes", "ClientAPI", "Files", "HTTPClient",
-                "KeyCrypto", "ProgramSupport", "Retrying", "TextArmor", "Transport", nio, nioHTTP1, nioPosix, nioSSL,
+                "Addressing", "Administration", "AuditFormats", "Bytes", "ClientAPI", "FileFollowing", "Files",
+                "HTTPClient", "KeyCrypto", "ProgramSupport", "Retrying", "TextArmor", "Transport", nio, nioHTTP1,
+                nioPosix, nioSSL,
             ]),
         .target(
             name: "BackupJobs",
             dependencies: [
-                "Administration", "AuditFormats", "Backup", "Bytes", "ClientAPI", "Files", "HistoryMessages",
-                "Identity", "KeyCrypto", "KeyFormats", "KeyModel", "ObjectStorage", "ProgramSupport",
+                "Administration", "AuditFormats", "Backup", "Bytes", "ClientAPI", "FileFollowing", "Files",
+                "HistoryMessages", "Identity", "KeyCrypto", "KeyFormats", "KeyModel", "ObjectStorage", "ProgramSupport",
                 "RecoveryPlanning", "Sovereignty", "TextArmor", "Topology", "Verification", "YAMLGuard", asn1, nio,
                 protobuf,
             ]),
@@ -438,8 +444,8 @@ let package = Package(
             name: "ConsoleServer",
             dependencies: [
                 "Addressing", "Administration", "AuditFormats", "Bytes", "CConsoleFiles", "ClientAPI", "Compliance",
-                "HTTPServer", "Identity", "KeyModel", "Sovereignty", "StrictJSON", "TraceContext", "Verification",
-                arguments, crypto, nio, nioHTTP1, nioPosix,
+                "FileFollowing", "Files", "HTTPServer", "Identity", "KeyModel", "Sovereignty", "StrictJSON",
+                "TraceContext", "Verification", arguments, crypto, nio, nioHTTP1, nioPosix,
             ]),
         .target(name: "EtcdAPI", dependencies: [protobuf], exclude: ["Protos"]),
         .target(
@@ -511,13 +517,13 @@ let package = Package(
             dependencies: [
                 "Addressing", "Administration", "AuditExport", "AuditFormats", "Authority", "Backup", "BackupJobs",
                 "Bytes", "CacheSidecar", "CertificateJobs", "ClientAPI", "ClientSigning", "Compliance", "ConsoleServer",
-                "CPlatform", "Enrollment", "FailoverProxy", "Files", "HTTPServer", "Identity", "KeyCrypto",
-                "KeyFormats", "KeyJobs", "KeyModel", "KubernetesAPI", "KubernetesKeys", "KubernetesRelease",
-                "KubernetesRewrite", "KubernetesSetup", "KubernetesStorage", "LocalDeployment", "LocalJobs",
-                "ObjectStorage", "PKCS11Daemon", "ProgramSupport", "RecoveryPlanning", "SealControl", "Signer",
-                "Sovereignty", "StreamEncryption", "StrictJSON", "Telemetry", "TextArmor", "TimeFormats", "Topology",
-                "TopologyJobs", "TraceContext", "Transport", "VaultMigration", "Verification", "YAMLGuard", arguments,
-                asn1, logging, nio, nioPosix, protobuf,
+                "CPlatform", "Enrollment", "FailoverProxy", "FileFollowing", "Files", "HTTPServer", "Identity",
+                "KeyCrypto", "KeyFormats", "KeyJobs", "KeyModel", "KubernetesAPI", "KubernetesKeys",
+                "KubernetesRelease", "KubernetesRewrite", "KubernetesSetup", "KubernetesStorage", "LocalDeployment",
+                "LocalJobs", "ObjectStorage", "PKCS11Daemon", "ProgramSupport", "RecoveryPlanning", "SealControl",
+                "Signer", "Sovereignty", "StreamEncryption", "StrictJSON", "Telemetry", "TextArmor", "TimeFormats",
+                "Topology", "TopologyJobs", "TraceContext", "Transport", "VaultMigration", "Verification", "YAMLGuard",
+                arguments, asn1, logging, nio, nioPosix, protobuf,
             ]),
         .executableTarget(
             name: "claviger-database",
@@ -536,13 +542,13 @@ let package = Package(
             dependencies: [
                 "AccessOperations", "Addressing", "Audit", "AuditOperations", "AWSKMS", "Backup", "Bytes", "ClientAPI",
                 "Cluster", "Compliance", "ComplianceOperations", "CPlatform", "CTLSChains", "DrillOperations",
-                "Enrollment", "EpochOperations", "FederationOperations", "Files", "HTTPEndpoints", "HTTPServer",
-                "Identity", "KeyCrypto", "KeyModel", "KeyOperations", "KeyReplication", "KMIP", "LeaseOperations",
-                "LoginOperations", "MetricsPort", "MountOperations", "NodeEndpoints", "Peering", "ProgramSupport",
-                "Raft", "RecoveryOperations", "RemnantOperations", "SealControl", "Sealing", "SecretOperations",
-                "ServiceCore", "Serving", "Storage", "Telemetry", "Topology", "TransitOperations", "Transport",
-                "UnaryGRPC", "VaultAPI", "Verification", "Wire", arguments, lifecycle, logging, nio, nioPosix, protobuf,
-                signals,
+                "Enrollment", "EpochOperations", "FederationOperations", "FileFollowing", "Files", "HTTPEndpoints",
+                "HTTPServer", "Identity", "KeyCrypto", "KeyModel", "KeyOperations", "KeyReplication", "KMIP",
+                "LeaseOperations", "LoginOperations", "MetricsPort", "MountOperations", "NodeEndpoints", "Peering",
+                "ProgramSupport", "Raft", "RecoveryOperations", "RemnantOperations", "SealControl", "Sealing",
+                "SecretOperations", "ServiceCore", "Serving", "Storage", "Telemetry", "Topology", "TransitOperations",
+                "Transport", "UnaryGRPC", "VaultAPI", "Verification", "Wire", arguments, lifecycle, logging, nio,
+                nioPosix, protobuf, signals,
             ]),
 
         // MARK: Tests/Harness
@@ -889,8 +895,8 @@ let package = Package(
         .testTarget(
             name: "UnaryGRPCTests",
             dependencies: [
-                "ClientAPI", "TestSupport", "TraceContext", "Transport", "UnaryGRPC", nio, nioHPACK, nioHTTP2, nioPosix,
-                nioSSL, protobuf,
+                "ClientAPI", "Files", "TestSupport", "TraceContext", "Transport", "UnaryGRPC", nio, nioHPACK, nioHTTP2,
+                nioPosix, nioSSL, protobuf,
             ],
             exclude: ["interop"]),
         .testTarget(name: "VaultAPITests", dependencies: ["HTTPFormats", "KeyModel", "VaultAPI", nioHTTP1]),
@@ -909,10 +915,10 @@ let package = Package(
 // The folder of each target. An arrow between rooms points to one that stands above it here.
 let rooms: KeyValuePairs = [
     "Sources/Support": [
-        "Addressing", "Bytes", "CMariaDB", "CPlatform", "CPostgreSQL", "CSQLite", "CTLSChains", "CYAML", "Files",
-        "HTTPClient", "HTTPServer", "KMIPClient", "MetricsPort", "ObjectStorage", "ProgramSupport", "ProtobufWriting",
-        "RequestSigning", "Retrying", "SQLite", "StrictJSON", "Telemetry", "TextArmor", "TimeFormats", "TraceContext",
-        "Transport", "TTLV", "UnaryGRPC", "YAMLGuard",
+        "Addressing", "Bytes", "CMariaDB", "CPlatform", "CPostgreSQL", "CSQLite", "CTLSChains", "CYAML",
+        "FileFollowing", "Files", "HTTPClient", "HTTPServer", "KMIPClient", "MetricsPort", "ObjectStorage",
+        "ProgramSupport", "ProtobufWriting", "RequestSigning", "Retrying", "SQLite", "StrictJSON", "Telemetry",
+        "TextArmor", "TimeFormats", "TraceContext", "Transport", "TTLV", "UnaryGRPC", "YAMLGuard",
     ],
     "Sources/Federation": [
         "Authority", "Identity", "LocalDeployment", "Sovereignty", "Topology", "Verification", "WebTokens",

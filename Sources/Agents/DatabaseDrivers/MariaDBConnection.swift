@@ -24,8 +24,10 @@ final class MariaDBConnection {
         try set(MYSQL_OPT_LOCAL_INFILE, to: UInt32(0))
         try set(MYSQL_OPT_PROTOCOL, to: (server.isSocket ? MYSQL_PROTOCOL_SOCKET : MYSQL_PROTOCOL_TCP).rawValue)
         try check(mysql_options(handle, MYSQL_SET_CHARSET_NAME, "utf8mb4"))
-        if let authorities = server.authorityFile {
-            try check(mysql_options(handle, MYSQL_OPT_SSL_CA, authorities))
+        let authorities = server.readAuthorities()
+        defer { withExtendedLifetime(authorities) {} }
+        if let authorities {
+            try check(mysql_options(handle, MYSQL_OPT_SSL_CA, authorities.path))
             try set(MYSQL_OPT_SSL_VERIFY_SERVER_CERT, to: my_bool(1))
         }
         let connected =

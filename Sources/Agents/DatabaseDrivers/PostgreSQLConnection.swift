@@ -20,12 +20,14 @@ final class PostgreSQLConnection {
     init(_ server: ServerSettings, database: String, user: String, password: String, options: String = "")
         throws(DatabaseError)
     {
+        let authorities = server.readAuthorities()
+        defer { withExtendedLifetime(authorities) {} }
         let parameters = [
             ("host", server.host), ("port", "\(server.port)"), ("dbname", database), ("user", user),
             ("password", password), ("options", options), ("client_encoding", "UTF8"),
             ("application_name", "claviger-database"), ("gssencmode", "disable"),
-            ("sslmode", server.authorityFile == nil ? "disable" : "verify-full"),
-            ("sslrootcert", server.authorityFile ?? ""),
+            ("sslmode", authorities == nil ? "disable" : "verify-full"),
+            ("sslrootcert", authorities?.path ?? ""),
         ]
         let names = parameters.map { strdup($0.0) }
         let values = parameters.map { strdup($0.1) }

@@ -1,7 +1,9 @@
+import FileFollowing
+package import Files
 package import HTTPServer
-package import Logging
+import Logging
 import NIOPosix
-import Telemetry
+import NIOSSL
 package import Transport
 
 extension ProxyService {
@@ -14,24 +16,19 @@ extension ProxyService {
         guard let shown else { return HTTP1Server(service: self, configuration: limits, group: group) }
         return try HTTP1Server(service: self, configuration: limits, group: group, credentials: shown.credentials)
     }
-}
 
-extension HTTP1Server {
-    private static let reloadInterval = Duration.seconds(30)
-
-    /// Takes each renewed certificate in `directory` into use, until cancelled. `first` is the one that is shown now.
-    package func keepCurrent(_ first: ServerCertificate?, from directory: String?, logger: Logger) async {
-        var shown = first
-        while (try? await Task.sleep(for: Self.reloadInterval)) != nil {
-            do {
-                guard let next = try directory.map(ServerCertificate.init(directory:)), next != shown else { continue }
-                try replaceCredentials(next.credentials)
-                shown = next
-                logger.notice("new certificate in force")
-            } catch {
-                logger.error(
-                    "certificate refused; the former one stays in force", metadata: [LogKey.errorReason: "\(error)"])
+    /// Follows the authorities of the nodes, and the certificate that the server shows, until cancelled.
+    package func followFiles(showing shown: FollowedFiles<ServerCertificate>?, at server: HTTP1Server) async {
+        var reminder = CertificateReminder()
+        await FileLooks.run { isAsked in
+            await FileLooks.offLoop { [self] in
+                authorities.look(isAsked: isAsked) { tls in
+                    for node in nodes { node.reconnect(by: tls) }
+                }
+                shown?.look(isAsked: isAsked) { try server.replaceCredentials($0.credentials) }
             }
+            guard let term = shown?.value.credentials.term else { return }
+            reminder.remind(of: term, as: "the proxy's certificate", in: logger)
         }
     }
 }

@@ -1,4 +1,6 @@
 package import Addressing
+import FileFollowing
+import Files
 import HTTPFormats
 package import HTTPServer
 package import Logging
@@ -18,7 +20,9 @@ package final class ProxyService: HTTPService {
     private let placement: String
     private let jurisdictions: [String]
     private let balance: Balance
-    private let nodes: [Upstream]
+    let nodes: [Upstream]
+    let authorities: FollowedFiles<NIOSSLContext>
+    let logger: Logger
     private let aws: AWSRelay
     private let vault: VaultRelay
     /// When a node last made a `RequestKind.change`.
@@ -33,16 +37,25 @@ package final class ProxyService: HTTPService {
         placement: String, nodes: [HostPort], balance: Balance, authorities: String, jurisdictions: [String],
         logger: Logger
     ) throws {
-        var configuration = TLSConfiguration.makeClientConfiguration()
-        configuration.minimumTLSVersion = .tlsv13
-        configuration.trustRoots = .certificates(try TLSCredentials.authorities(inFile: authorities))
-        let tls = try NIOSSLContext(configuration: configuration)
+        let followed = try FollowedFiles(
+            "list of authorities", at: { [authorities] }, report: { $0.log(to: logger) },
+            load: { try Self.context(trusting: authorities) })
+        let tls = followed.value
+        self.authorities = followed
+        self.logger = logger
         self.placement = placement
         self.jurisdictions = jurisdictions
         self.balance = balance
         self.nodes = nodes.map { Upstream($0, placement: placement, tls: tls, logger: logger) }
         aws = AWSRelay(placement: placement)
         vault = VaultRelay(placement: placement)
+    }
+
+    private static func context(trusting authorities: String) throws -> NIOSSLContext {
+        var configuration = TLSConfiguration.makeClientConfiguration()
+        configuration.minimumTLSVersion = .tlsv13
+        configuration.trustRoots = .certificates(try TLSCredentials.authorities(inFile: authorities))
+        return try NIOSSLContext(configuration: configuration)
     }
 
     /// Checks every node once, and returns how many serve.

@@ -23,6 +23,18 @@ final class Upstream: Sendable {
         let port: Int
     }
 
+    private struct Connections {
+        let calls: HTTPConnections
+        let checks: HTTPConnections
+
+        init(to address: HostPort, tls: NIOSSLContext) {
+            let endpoint = Endpoint(host: address.host, port: address.port)
+            calls = HTTPConnections(
+                endpoint: endpoint, tls: tls, requiresCloseNotify: true, announcesEarlyAnswers: true)
+            checks = HTTPConnections(endpoint: endpoint, tls: tls, requiresCloseNotify: true)
+        }
+    }
+
     private static let checkInterval = Duration.milliseconds(200)
     private static let silenceLimit = Duration.seconds(1)
     /// A node ends every call within a minute.
@@ -33,8 +45,7 @@ final class Upstream: Sendable {
     let address: HostPort
     private let healthPath: String
     private let logger: Logger
-    private let calls: HTTPConnections
-    private let checks: HTTPConnections
+    private let connections: Mutex<Connections>
     private let latest = Mutex<Condition?>(nil)
     /// The node has every write that was acknowledged before this time.
     private let confirmedAt = Mutex<ContinuousClock.Instant?>(nil)
@@ -44,9 +55,16 @@ final class Upstream: Sendable {
         self.address = address
         self.logger = logger
         healthPath = HolderHealth.pathPrefix + placement
-        let endpoint = Endpoint(host: address.host, port: address.port)
-        calls = HTTPConnections(endpoint: endpoint, tls: tls, requiresCloseNotify: true, announcesEarlyAnswers: true)
-        checks = HTTPConnections(endpoint: endpoint, tls: tls, requiresCloseNotify: true)
+        connections = Mutex(Connections(to: address, tls: tls))
+    }
+
+    private var calls: HTTPConnections { connections.withLock { $0.calls } }
+    private var checks: HTTPConnections { connections.withLock { $0.checks } }
+
+    /// Uses new connections from now on. The former ones close when their requests have ended.
+    func reconnect(by tls: NIOSSLContext) {
+        let new = Connections(to: address, tls: tls)
+        connections.withLock { $0 = new }
     }
 
     /// Nil unless the node has passed its last check.

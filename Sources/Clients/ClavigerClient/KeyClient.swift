@@ -37,7 +37,7 @@ public struct KeyClient: Sendable {
     ///
     /// - Parameters:
     ///   - trust: the file that the other federation has made with `claviger partner describe`. Only its authorities
-    ///     are trusted. It is read once.
+    ///     are trusted. Changed authorities are read without a restart.
     ///   - endpoints: as above. Those of the file are the default.
     ///   - identity: as above.
     ///   - preferredRegions: as above.
@@ -69,13 +69,17 @@ public struct KeyClient: Sendable {
             throw ClientError(.invalidRequest, "\(error)")
         }
         // Nodes are of the trust domain of this program's own name, `spiffe://domain/path`.
-        let name = configuration.credentials.chain.first.flatMap { PeerCertificate.uri(of: $0) } ?? ""
+        let name = configuration.credentials.name ?? ""
         configuration.trustDomain = name.split(separator: "/").dropFirst().first.map(String.init) ?? ""
         return configuration
     }
 
     /// Ends all connections, those of copies too.
     public func close() async { await client.close() }
+
+    /// Why the identity or the trust file on disk cannot be used; nil if they are in force. The client goes on with the
+    /// former ones, but the program would not start again. The library writes no log, so check this in a probe.
+    public var fileProblem: String? { client.fileProblem }
 
     var limit: TimeAmount { TimeAmount(timeout) }
 

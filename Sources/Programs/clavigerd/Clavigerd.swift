@@ -15,7 +15,7 @@ struct Clavigerd: AsyncParsableCommand, ServerCommand {
         commandName: "clavigerd", abstract: "Runs one node of a Claviger federation.",
         discussion: """
             Logs go to standard error. On SIGTERM, the node transfers its leaderships, lets running calls finish, and \
-            exits. On SIGHUP, it loads a renewed identity immediately. Without SIGHUP, it does so within 30 seconds.
+            exits. On SIGHUP, it loads a renewed identity immediately. Without SIGHUP, it does so within 5 seconds.
 
             Exit codes: 0 stopped normally, 1 failed, 2 invalid topology, identity or seals file, 64 wrong usage, 70 \
             the store failed, 74 the audit log failed, 75 the node must be started again.

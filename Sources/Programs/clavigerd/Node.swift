@@ -1,6 +1,7 @@
 import Audit
 import Cluster
 import FederationOperations
+import Files
 import Glibc
 import Identity
 import KeyOperations
@@ -67,8 +68,8 @@ final class Node: Sendable {
         self.logger = logger
         self.seals = seals
         let expected = settings.topology.identity(of: settings.node)
-        let material = try IdentityMaterial(reading: settings.identity)
-        let watch = IdentityWatch(material, of: expected, summary: try material.check(expecting: expected))
+        let identity = try IdentityReloader.follow(settings.identity, expecting: expected, logger: logger)
+        let material = identity.value.material
         let resources = try NodeResources(settings, material, seal: seals.keyring, metrics: metrics, logger: logger)
         seals.attach(resources)
         let admission = resources.admission
@@ -118,7 +119,7 @@ final class Node: Sendable {
             logger: logger)
         publications = NodePublications(core: core, keys: keys, identity: credentials, metrics: metrics, logger: logger)
         identityReloader = Self.reloader(
-            settings, watch, on: resources, server: server, http: http, kmip: kmip, links: publications.links,
+            settings, identity, on: resources, server: server, http: http, kmip: kmip, links: publications.links,
             end: certificateEnd, logger: logger)
         startReporting()
     }
@@ -147,13 +148,14 @@ final class Node: Sendable {
 
     /// Gives all ports, and the links to partners, their renewed credentials.
     private static func reloader(
-        _ settings: NodeSettings, _ watch: IdentityWatch, on resources: NodeResources, server: UnaryServer,
+        _ settings: NodeSettings, _ identity: FollowedFiles<CheckedIdentity>, on resources: NodeResources,
+        server: UnaryServer,
         http: NodeHTTP?, kmip: NodeKMIP?, links: PartnerLinks, end: CertificateEnd, logger: Logger
     ) -> IdentityReloader {
         let admission = resources.admission
         let network = resources.network
         let renewer = CertificateRenewer(settings, logger: logger)
-        return IdentityReloader(watch, admission: admission, renewer: renewer, logger: logger) { material in
+        return IdentityReloader(identity, admission: admission, renewer: renewer, logger: logger) { material in
             try material.checkScope(under: settings.region.jurisdictions)
             let credentials = try TLSCredentials(material, admission.callers)
             // What TLS cannot use changes nothing; and a scope is known before TLS lets anybody in for its authority.
@@ -166,9 +168,9 @@ final class Node: Sendable {
             links.replaceIdentity(credentials)
             end.change(to: credentials)
             for connection in distrusted { connection.drain() }
-        } checkOtherFiles: {
-            http?.reloadCertificate()
-            kmip?.reloadCertificate()
+        } checkOtherFiles: { isAsked in
+            http?.lookAtCertificate(isAsked: isAsked)
+            kmip?.lookAtCertificate(isAsked: isAsked)
         }
     }
 

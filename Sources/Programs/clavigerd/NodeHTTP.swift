@@ -54,5 +54,5 @@ final class NodeHTTP: Sendable {
     }
 
     /// Reads the directory of `--http-certificate` again. It blocks.
-    func reloadCertificate() { certificate.reload(by: server.replaceCredentials) }
+    func lookAtCertificate(isAsked: Bool) { certificate.look(isAsked: isAsked, by: server.replaceCredentials) }
 }

@@ -78,7 +78,7 @@ final class NodeKMIP: Sendable {
     }
 
     /// Reads the directory of `--kmip-identity` again. It blocks.
-    func reloadCertificate() { certificate.reload(by: server.replaceCredentials) }
+    func lookAtCertificate(isAsked: Bool) { certificate.look(isAsked: isAsked, by: server.replaceCredentials) }
 
     /// What the node's health is judged by.
     var facts: KMIPFacts {

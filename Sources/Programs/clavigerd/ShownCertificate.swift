@@ -1,6 +1,7 @@
+import FileFollowing
+import Files
 import Logging
 import Synchronization
-import Telemetry
 import Transport
 
 /// The certificate of a port whose clients check host names: the node's own, or that of another authority.
@@ -25,14 +26,20 @@ final class ShownCertificate: Sendable {
     /// Nil where the node's own certificate is shown.
     let directory: String?
     private let protocolName: String
+    private let files: FollowedFiles<ServerCertificate>?
     private let state: Mutex<State>
+    private let reminder = Mutex(CertificateReminder())
     private let logger: Logger
 
     init(of protocolName: String, in directory: String?, identity: TLSCredentials, logger: Logger) throws {
         self.protocolName = protocolName
         self.directory = directory
         self.logger = logger
-        state = Mutex(State(identity: identity, foreign: try directory.map(ServerCertificate.init(directory:))))
+        let files = try directory.map { directory in
+            try ServerCertificate.follow(directory, as: "\(protocolName) certificate") { $0.log(to: logger) }
+        }
+        self.files = files
+        state = Mutex(State(identity: identity, foreign: files?.value))
     }
 
     /// What the port shows now. They trust the node's authorities.
@@ -45,21 +52,17 @@ final class ShownCertificate: Sendable {
         }
     }
 
-    /// Reads the directory again. It blocks.
-    func reload(by install: Install) {
-        guard let directory else { return }
-        do {
-            let next = try ServerCertificate(directory: directory)
+    /// Takes a changed certificate in the directory into use. It blocks.
+    func look(isAsked: Bool, by install: Install) {
+        guard let files else { return }
+        files.look(isAsked: isAsked) { next in
             try state.withLock { state in
-                guard state.foreign != next else { return }
-                state.foreign = next
-                try install(state.credentials)
-                logger.notice("new \(protocolName) certificate in force")
+                let changed = State(identity: state.identity, foreign: next)
+                try install(changed.credentials)
+                state = changed
             }
-        } catch {
-            logger.error(
-                "\(protocolName) certificate refused; the former one stays in force",
-                metadata: [LogKey.errorReason: "\(error)"])
         }
+        let term = files.value.credentials.term
+        reminder.withLock { $0.remind(of: term, as: "the \(protocolName) certificate", in: logger) }
     }
 }

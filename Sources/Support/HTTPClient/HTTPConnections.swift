@@ -1,3 +1,4 @@
+import Files
 package import NIOCore
 package import NIOHTTP1
 import NIOPosix
@@ -53,7 +54,10 @@ package final class HTTPConnections: Sendable {
             var configuration = TLSConfiguration.makeClientConfiguration()
             configuration.minimumTLSVersion = .tlsv12
             if let authorities {
-                configuration.trustRoots = .certificates(try TLSCredentials.authorities(inFile: authorities))
+                let roots = try FileMemory.read("list of authorities", at: [authorities]) {
+                    try TLSCredentials.authorities(inFile: authorities)
+                }
+                configuration.trustRoots = .certificates(roots)
             }
             tls = try NIOSSLContext(configuration: configuration)
         }

@@ -1,4 +1,7 @@
+import Administration
 package import ClientAPI
+import FileFollowing
+import Files
 package import Identity
 
 /// Who uses the console, and how it reaches the federation.
@@ -8,12 +11,19 @@ package struct ConsoleSettings: Sendable {
 
     /// The key that signs approvals, and the file that it came from.
     package struct Approver: Sendable {
-        let key: ApproverKey
         let path: String
+        private let file: FollowedFiles<ApproverKey>
 
-        package init(key: ApproverKey, path: String) {
-            self.key = key
+        package init(path: String) throws {
             self.path = path
+            file = try FollowedFiles(
+                "approver's key", at: { [path] }, report: FileNews.tell, load: { try ApproverKey(path: path) })
+        }
+
+        /// The key that the file has now, or else the last good one.
+        var key: ApproverKey {
+            file.look()
+            return file.value
         }
     }
 
@@ -21,20 +31,20 @@ package struct ConsoleSettings: Sendable {
     let client: FailoverClient
     let connect: Connect
     let identity: IdentityDirectory
-    let principal: String
     let jurisdictions: [String]
     let approver: Approver?
     /// What a shown command line needs to reach the same federation with the same identity.
     let connectionArguments: [String]
 
+    var principal: String { client.ownName ?? "" }
+
     package init(
-        client: FailoverClient, connect: @escaping Connect, identity: IdentityDirectory, principal: String,
+        client: FailoverClient, connect: @escaping Connect, identity: IdentityDirectory,
         jurisdictions: [String], approver: Approver?, connectionArguments: [String]
     ) {
         self.client = client
         self.connect = connect
         self.identity = identity
-        self.principal = principal
         self.jurisdictions = jurisdictions
         self.approver = approver
         self.connectionArguments = connectionArguments

@@ -209,6 +209,22 @@ def test_an_answer_that_is_no_receipt_does_not_count(exporter: Exporter, answer:
     assert {request.path for request in collector.requests} == {f"/?key={TOKEN}"}
 
 
+def test_a_token_stays_in_force_while_its_file_is_empty(exporter: Exporter) -> None:
+    token = exporter.folder / "token"
+    token.write_text(TOKEN)
+
+    def empty(_: Request) -> Answer:
+        token.write_text("")
+        return RECEIPT
+
+    collector = HTTPCollector(empty)
+    result = post(exporter, collector, f"--https-token-file={token}", "--https-max-bytes=2048")
+
+    assert result.code == 0 and result.stderr.count("the former one stays in force") == 1, result
+    assert len(collector.requests) > 1
+    assert {request.headers["authorization"] for request in collector.requests} == {f"Bearer {TOKEN}"}
+
+
 @pytest.mark.parametrize("option", ["--https-token-file", "--https-header-file"])
 def test_a_token_in_place_of_its_file_is_not_repeated(exporter: Exporter, option: str) -> None:
     result = post(exporter, HTTPCollector(lambda _: (200, {}, b"")), f"{option}={TOKEN}")

@@ -1,7 +1,9 @@
 package import Addressing
 package import ClientAPI
+import FileFollowing
 import Files
 package import Logging
+import Transport
 
 /// What `claviger-database` reads from its file.
 package struct ServingConfiguration: Sendable {
@@ -48,12 +50,31 @@ package struct ServerSettings: Sendable {
     package var authorityFile: String?
     /// The host part of MariaDB's accounts.
     package var accountHost = "%"
+    let files = FileMemory(report: FileNews.tell)
 
     package var isSocket: Bool { host.hasPrefix("/") }
 
-    /// Reads the file anew, so that the password can change without a restart. It is empty without a file.
+    /// The authorities for a new connection: the file, or the last good content while the file is refused.
+    package func readAuthorities() -> AuthorityFile? {
+        guard let authorityFile else { return nil }
+        let followed = try? files.follow("list of authorities", at: [authorityFile]) { () throws -> [UInt8] in
+            _ = try TLSCredentials.authorities(inFile: authorityFile)
+            return try TextFile.bytes(of: authorityFile, limit: 4 << 20)
+        }
+        // If the file was never good, the database's library says what is wrong with it.
+        guard let followed, followed.problem != nil else { return AuthorityFile(path: authorityFile) }
+        return AuthorityFile(copying: followed.value) ?? AuthorityFile(path: authorityFile)
+    }
+
+    /// The password that the file has now, or else the last good one. It is empty without a file.
     package func readPassword() throws(DatabaseError) -> String {
         guard let passwordFile else { return "" }
+        return try files.read("password", at: [passwordFile]) { () throws(DatabaseError) in
+            try Self.password(in: passwordFile)
+        }
+    }
+
+    private static func password(in passwordFile: String) throws(DatabaseError) -> String {
         let text: String
         do {
             text = try TextFile.read(passwordFile, limit: 1024, droppingMark: true)

@@ -1,4 +1,6 @@
 import ClientAPI
+import FileFollowing
+import Files
 import FoundationEssentials
 import NIOCore
 import SwiftProtobuf
@@ -13,13 +15,21 @@ struct FederationLink: LeaseSource, SecretStore {
     init(_ configuration: ServingConfiguration) async throws {
         var settings = try ClientConfiguration(
             endpoints: configuration.endpoints, identityDirectory: configuration.identity,
-            preferredRegions: configuration.regions)
+            preferredRegions: configuration.regions, report: FileNews.tell)
         settings.trustDomain = configuration.trustDomain
         client = try await FailoverClient(settings)
         self.configuration = configuration
     }
 
     func close() async { await client.close() }
+
+    /// Follows the identity, and the files for the database, until cancelled.
+    func followFiles() async {
+        await FileLooks.run { isAsked in
+            await FileLooks.offLoop { [files = configuration.server.files] in files.look(isAsked: isAsked) }
+            await client.lookAtFiles(isAsked: isAsked)
+        }
+    }
 
     // MARK: - Leases
 

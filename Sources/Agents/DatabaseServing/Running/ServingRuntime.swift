@@ -38,6 +38,7 @@ package struct ServingRuntime: Sendable {
         let rotations = RotationWorker(driver: driver, store: link, monitor: monitor)
         let rules = configuration.rotations
         await withDiscardingTaskGroup { group in
+            group.addTask { await link.followFiles() }
             group.addTask { await leases.run() }
             group.addTask { await rotations.run(rules) }
         }

@@ -1,6 +1,9 @@
 package import ClientAPI
+import FileFollowing
+import Files
 package import Logging
 import NIOCore
+import NIOPosix
 import Telemetry
 package import Transport
 
@@ -10,7 +13,8 @@ package final class FederationAccess: Sendable {
     private let configuration: SocketConfiguration
     private let logger: Logger
     private let metrics: SocketMetrics
-    private let first: IdentityFiles?
+    /// It knows the files as they were before the first connections.
+    private let firstWatch: FileWatch
 
     private let lookInterval: Duration
     private let closingDelay: Duration
@@ -25,28 +29,40 @@ package final class FederationAccess: Sendable {
     ///   - closingDelay: longer than any call: after this the connections of a former identity carry nothing.
     package init(
         _ configuration: SocketConfiguration, logger: Logger, metrics: SocketMetrics = SocketMetrics(),
-        lookInterval: Duration = .seconds(5), closingDelay: Duration = .seconds(35)
+        lookInterval: Duration = FileWatch.interval, closingDelay: Duration = .seconds(35)
     ) async throws(TransportError) {
         self.configuration = configuration
         self.logger = logger
         self.metrics = metrics
         self.lookInterval = lookInterval
         self.closingDelay = closingDelay
-        first = IdentityFiles(directory: configuration.identity)
+        let directory = configuration.identity
+        let others = configuration.trust.map { [$0] } ?? []
+        firstWatch = FileWatch("identity", at: { CertificateFolder(directory).filePaths + others }) {
+            Self.log($0, about: directory, to: logger)
+        }
         upstream = try await Self.upstream(configuration, metrics: metrics)
+    }
+
+    private static func log(_ news: FileNews, about directory: String, to logger: Logger) {
+        guard let problem = news.problem else {
+            return logger.notice("the renewed identity is in use", metadata: [LogKey.path: "\(directory)"])
+        }
+        logger.warning(
+            "the identity on disk cannot use the key; the former one stays in use",
+            metadata: [LogKey.path: "\(directory)", LogKey.errorReason: "\(problem)"])
     }
 
     private static func upstream(
         _ configuration: SocketConfiguration, metrics: SocketMetrics
     ) async throws(TransportError) -> ClientUpstream {
-        var client = try ClientConfiguration(
-            endpoints: configuration.endpoints, identityDirectory: configuration.identity,
+        // The client follows no files: all connections change to a new identity together, after it has used the key.
+        var client = ClientConfiguration(
+            endpoints: configuration.endpoints, credentials: try TLSCredentials(directory: configuration.identity),
             preferredRegions: configuration.regions)
         client.balance = configuration.balance
         client.trustDomain = configuration.trustDomain
         if let trust = configuration.trust { try client.trust(file: trust) }
-        // All connections change to a new identity together, after it has used the key.
-        client.credentials.files = nil
         client.onFailover = { metrics.failovers.add() }
         do {
             return ClientUpstream(
@@ -60,27 +76,35 @@ package final class FederationAccess: Sendable {
     /// certificate in use is about to end.
     package func followIdentity() async {
         await withDiscardingTaskGroup { closings in
-            var inUse = first
-            var refused: IdentityFiles?
+            var watch = firstWatch
             var reminder = CertificateReminder()
-            while !Task.isCancelled {
-                let term = upstream.term
-                if let left = reminder.due(term) { remind(term, left) }
-                try? await Task.sleep(for: lookInterval)
-                let found = IdentityFiles(directory: configuration.identity)
-                guard let now = found, now != inUse else {
-                    metrics.identityRefused.set(found == nil ? 1 : 0)
-                    continue
+            remind(by: &reminder)
+            await FileLooks.run(every: lookInterval) { _ in
+                if let former = await takeChange(noticedBy: &watch) {
+                    closings.addTask { await self.closeLater(former) }
                 }
-                guard let former = await reload(isQuiet: now == refused) else {
-                    refused = now
-                    metrics.identityRefused.set(1)
-                    continue
-                }
-                inUse = now
-                metrics.identityRefused.set(0)
-                closings.addTask { await self.closeLater(former) }
+                metrics.identityRefused.set(watch.problem == nil ? 0 : 1)
+                remind(by: &reminder)
             }
+        }
+    }
+
+    /// Returns the former connections if new files are in use.
+    private func takeChange(noticedBy watch: inout FileWatch) async -> FailoverClient? {
+        let look = try? await NIOThreadPool.singleton.runIfActive { [watch] in
+            var watch = watch
+            let found = watch.change()
+            return (watch: watch, found: found)
+        }
+        watch = look?.watch ?? watch
+        guard let found = look?.found else { return nil }
+        do {
+            let former = try await reload()
+            watch.adopt(found)
+            return former
+        } catch {
+            if !Task.isCancelled { watch.refuse(found, because: error.message) }
+            return nil
         }
     }
 
@@ -95,28 +119,16 @@ package final class FederationAccess: Sendable {
     }
 
     /// Uses the identity that is on disk now if it can use the key, and gives back the former connections, on which
-    /// calls may still run. Nil for a half-written identity and for one that is refused: they change nothing.
-    ///
-    /// - Parameter isQuiet: whether a failure is not logged, because it was before.
-    package func reload(isQuiet: Bool = false) async -> FailoverClient? {
-        do {
-            let new = try await Self.upstream(configuration, metrics: metrics)
-            do throws(UpstreamError) {
-                try await Self.useKey(through: new)
-            } catch {
-                await new.close()
-                throw TransportError(error.message)
-            }
-            let former = upstream.takeOver(new)
-            logger.notice("the renewed identity is in use", metadata: [LogKey.path: "\(configuration.identity)"])
-            return former
+    /// calls may still run. A half-written identity and one that is refused change nothing.
+    package func reload() async throws(TransportError) -> FailoverClient {
+        let new = try await Self.upstream(configuration, metrics: metrics)
+        do throws(UpstreamError) {
+            try await Self.useKey(through: new)
         } catch {
-            guard !isQuiet, !Task.isCancelled else { return nil }
-            logger.warning(
-                "the identity on disk cannot use the key; the former one stays in use",
-                metadata: [LogKey.path: "\(configuration.identity)", LogKey.errorReason: "\(error)"])
-            return nil
+            await new.close()
+            throw TransportError(error.message)
         }
+        return upstream.takeOver(new)
     }
 
     private static func useKey(through upstream: ClientUpstream) async throws(UpstreamError) {
@@ -136,7 +148,9 @@ package final class FederationAccess: Sendable {
         await former.close()
     }
 
-    private func remind(_ term: CertificateTerm, _ left: Int64) {
+    private func remind(by reminder: inout CertificateReminder) {
+        let term = upstream.term
+        guard let left = reminder.due(term) else { return }
         let metadata: Logger.Metadata = [
             LogKey.path: "\(term.file)", "ends": "\(CertificateTerm.text(term.ends))", "days.left": "\(left / 86_400)",
         ]

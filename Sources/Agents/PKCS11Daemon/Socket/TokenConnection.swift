@@ -1,5 +1,6 @@
 import Bytes
 import CPKCS11
+import Files
 import NIOCore
 import Transport
 
@@ -61,7 +62,7 @@ final class TokenConnection: ChannelInboundHandler {
     }
 
     private func start(_ request: TokenRequest, _ context: ChannelHandlerContext) {
-        if token.pin.accepts(request.pin) {
+        if token.pin.value.accepts(request.pin) {
             limits.connections.protect(number)
         } else if request.pin.isEmpty, request.body.callsFederation, !take(limits.anonymousCalls) {
             return refuse("too many calls without a login are under way", context)

@@ -1,4 +1,6 @@
 package import ClientAPI
+import FileFollowing
+package import Files
 package import Logging
 package import NIOCore
 import Synchronization
@@ -49,7 +51,8 @@ package final class TokenServer: Sendable {
 
     /// `sockets` is the number of descriptors that hosts may take.
     package init(
-        _ settings: TokenSettings, pin: TokenPIN, socket: UnixSocketOptions, client: FailoverClient, sockets: Int,
+        _ settings: TokenSettings, pin: FollowedFiles<TokenPIN>, socket: UnixSocketOptions, client: FailoverClient,
+        sockets: Int,
         group: any EventLoopGroup, logger: Logger
     ) {
         token = Token(settings, pin: pin, client: client, log: TokenLog(logger))
@@ -76,6 +79,14 @@ package final class TokenServer: Sendable {
             } catch {
                 token.log.warn("the socket is gone", because: error.message)
             }
+        }
+    }
+
+    /// Follows the PIN and the identity until cancelled.
+    package func followFiles() async {
+        await FileLooks.run { isAsked in
+            await FileLooks.offLoop { [pin = token.pin] in pin.look(isAsked: isAsked) }
+            await token.client.lookAtFiles(isAsked: isAsked)
         }
     }
 

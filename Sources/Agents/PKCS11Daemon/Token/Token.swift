@@ -1,6 +1,7 @@
 import Bytes
 import CPKCS11
 import ClientAPI
+import Files
 import FoundationEssentials
 import KeyModel
 import NIOCore
@@ -13,12 +14,12 @@ struct Token: Sendable {
     private static let wrongPINDelay = Duration.seconds(1)
 
     let settings: TokenSettings
-    let pin: TokenPIN
+    let pin: FollowedFiles<TokenPIN>
     let client: FailoverClient
     let log: TokenLog
     let catalog: KeyCatalog
 
-    init(_ settings: TokenSettings, pin: TokenPIN, client: FailoverClient, log: TokenLog) {
+    init(_ settings: TokenSettings, pin: FollowedFiles<TokenPIN>, client: FailoverClient, log: TokenLog) {
         self.settings = settings
         self.pin = pin
         self.client = client
@@ -91,7 +92,7 @@ struct Token: Sendable {
     }
 
     private func check(_ offered: [UInt8]) async throws {
-        guard !pin.accepts(offered) else { return }
+        guard !pin.value.accepts(offered) else { return }
         // A host that does not wait for the answer must not keep its guess out of the log.
         log.warn("a login fails", because: TokenPIN.cause(ofRefusing: offered))
         try await Task.sleep(for: Self.wrongPINDelay)

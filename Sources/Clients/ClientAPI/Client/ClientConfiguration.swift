@@ -1,3 +1,4 @@
+package import Files
 package import NIOCore
 package import TraceContext
 package import Transport
@@ -29,6 +30,8 @@ package struct ClientConfiguration: Sendable {
     /// How long a node that failed is avoided at first. Doubles up to eight times that.
     package var avoidance = TimeAmount.milliseconds(500)
     package var refreshInterval = TimeAmount.seconds(10)
+    /// Between two looks at the files that the credentials follow.
+    package var lookInterval = TimeAmount(FileWatch.interval)
     package var connection = UnaryClientConfiguration()
     /// Called on the client's loop whenever the calls about a placement move to a holder that is not the preferred one.
     /// Calls that are spread count only when they leave the holders over which they should be spread.
@@ -45,13 +48,13 @@ package struct ClientConfiguration: Sendable {
         connection.staysWarm = true
     }
 
-    /// Reads `ca.pem`, `cert.pem` and `key.pem` from `identityDirectory`, and again whenever a connection is made after
-    /// they changed.
+    /// Reads the identity in `identityDirectory`. The client follows its files, and tells `report` what comes of that.
     package init(
-        endpoints: [ClientEndpoint], identityDirectory: String, preferredRegions: [String] = []
+        endpoints: [ClientEndpoint], identityDirectory: String, preferredRegions: [String] = [],
+        report: @escaping FileNews.Report = { _ in }
     ) throws(TransportError) {
+        let files = try TLSCredentials.follow(identityDirectory, report: report)
         self.init(
-            endpoints: endpoints, credentials: try TLSCredentials(directory: identityDirectory),
-            preferredRegions: preferredRegions)
+            endpoints: endpoints, credentials: TLSCredentials(following: files), preferredRegions: preferredRegions)
     }
 }

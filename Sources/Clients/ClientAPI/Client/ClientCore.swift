@@ -1,4 +1,6 @@
+import Files
 import NIOCore
+import NIOPosix
 import SwiftProtobuf
 import Transport
 import UnaryGRPC
@@ -180,6 +182,24 @@ final class ClientCore {
     func startRefreshing() {
         refreshRegularly()
         searchMissingNodes()
+        if configuration.credentials.files != nil { followFiles() }
+    }
+
+    private func followFiles() {
+        eventLoop.assumeIsolated().scheduleTask(in: configuration.lookInterval) { [weak self] in
+            guard let self, !self.isClosed else { return }
+            self.lookAtFiles(isAsked: false).assumeIsolated().whenComplete { [weak self] _ in self?.followFiles() }
+        }
+    }
+
+    /// Takes changed files into use, and begins to move the open connections to them.
+    func lookAtFiles(isAsked: Bool) -> EventLoopFuture<Void> {
+        let files = configuration.credentials.files
+        let look = NIOThreadPool.singleton.runIfActive(eventLoop: eventLoop) { _ = files?.look(isAsked: isAsked) }
+        return look.assumeIsolated().map { [weak self] in
+            guard let self else { return }
+            for link in self.links.values { link.client.renewConnection() }
+        }.nonisolated()
     }
 
     private func refreshRegularly() {

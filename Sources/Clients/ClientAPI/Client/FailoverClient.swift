@@ -1,3 +1,4 @@
+import Files
 package import NIOCore
 import NIOPosix
 import SwiftProtobuf
@@ -22,6 +23,7 @@ package final class FailoverClient: Sendable {
     let statusRequest: Claviger_V1_NodeStatusRequest
     private let traceParent: TraceParent?
     private let onUnconfirmed: (@Sendable (UnconfirmedMark) -> Void)?
+    private let files: FollowedFiles<TLSCredentials>?
     let writtenSecrets = WrittenTokens()
 
     /// Follows the calls that are made while it is set, of any client.
@@ -41,6 +43,7 @@ package final class FailoverClient: Sendable {
         statusRequest = configuration.statusRequest
         traceParent = configuration.traceParent
         onUnconfirmed = configuration.onUnconfirmed
+        files = configuration.credentials.files
         do {
             core = try await loop.submit {
                 let core = ClientCore(configuration: configuration, eventLoop: loop)
@@ -57,6 +60,18 @@ package final class FailoverClient: Sendable {
         let core = core
         try? await eventLoop.submit { core.value.close() }.get()
     }
+
+    /// Looks at the identity's files now, and not only at the next interval. See `FollowedFiles.look`.
+    package func lookAtFiles(isAsked: Bool) async {
+        let core = core
+        try? await eventLoop.flatSubmit { core.value.lookAtFiles(isAsked: isAsked) }.get()
+    }
+
+    /// Why the identity's files on disk are not the ones in force; nil if they are.
+    package var fileProblem: String? { files?.problem }
+
+    /// The URI of the identity in force, if it comes from followed files.
+    package var ownName: String? { files?.value.name }
 
     /// How many nodes hold a placement.
     package struct HolderCount: Sendable {

@@ -4,6 +4,7 @@ import ArgumentParser
 import CPlatform
 import CacheSidecar
 import ClientAPI
+import FileFollowing
 import Logging
 import ProgramSupport
 import Sovereignty
@@ -85,6 +86,8 @@ struct CacheCommand: ParsableCommand {
             let line = "the cache listens on \(settings.socket.path)"
             let check = Task { [region] in await client.warnOfUnknownRegions(among: region) }
             defer { check.cancel() }
+            let looks = Task { await FileLooks.run { await client.lookAtFiles(isAsked: $0) } }
+            defer { looks.cancel() }
             try await client.use { _ in try await Self.serve(server, saying: line) }
         }
 

@@ -66,7 +66,7 @@ struct ConsoleCommand: AsyncParsableCommand {
     }
 
     private func settings() async throws -> (ConsoleSettings, FailoverClient) {
-        let approver = try key.map { ConsoleSettings.Approver(key: try ApproverKey(path: $0), path: $0) }
+        let approver = try key.map { try ConsoleSettings.Approver(path: $0) }
         let connect: ConsoleSettings.Connect = { [federation, jurisdiction] regions in
             try await federation.client(preferredRegions: regions, jurisdictions: jurisdiction)
         }
@@ -74,8 +74,7 @@ struct ConsoleCommand: AsyncParsableCommand {
         let client = try await connect([])
         let identity = try federation.identity()
         let settings = ConsoleSettings(
-            client: client, connect: connect, identity: identity,
-            principal: try identity.summary().identity?.description ?? "", jurisdictions: jurisdiction,
+            client: client, connect: connect, identity: identity, jurisdictions: jurisdiction,
             approver: approver, connectionArguments: try federation.connectionArguments())
         return (settings, client)
     }

@@ -1,6 +1,7 @@
 import Administration
 import ArgumentParser
 import ClientAPI
+import FileFollowing
 import Files
 import Glibc
 import KeyModel
@@ -82,7 +83,8 @@ struct PKCS11Command: ParsableCommand {
             LogBootstrap.start(level: .notice)
             let logger = Logger(label: "pkcs11")
             let settings = try settings()
-            let pin = try pin()
+            let pin = try FollowedFiles(
+                "PIN", at: { [pinFile] }, report: FileNews.tell, load: { try readPIN() })
             warnOfOpenPINFile()
             let place = try UnixSocketOptions(option: socket)
             try await federation.client(preferredRegions: region, jurisdictions: jurisdiction).use { client in
@@ -102,7 +104,9 @@ struct PKCS11Command: ParsableCommand {
                     try await server.listen()
                     ServerOutput.announce(line)
                     ServiceManager.notify(.ready)
+                    async let looks: Void = server.followFiles()
                     await server.keepListening()
+                    await looks
                 }
             } catch is CommandFailure {
                 ServiceManager.notify(.stopping)
@@ -127,7 +131,7 @@ struct PKCS11Command: ParsableCommand {
             ServerOutput.complain("warning: the mode of \(pinFile) lets everybody read the PIN: use `chmod o-r`")
         }
 
-        private func pin() throws -> TokenPIN {
+        private func readPIN() throws -> TokenPIN {
             try SecretFileOption.require(pinFile, of: "--pin-file")
             guard let pin = TokenPIN(try TextFile.read(pinFile, limit: 4096, droppingMark: true)) else {
                 let lengths = TokenPIN.lengths

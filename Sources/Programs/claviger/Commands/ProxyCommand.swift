@@ -2,6 +2,8 @@ import Addressing
 import Administration
 import ArgumentParser
 import FailoverProxy
+import FileFollowing
+import Files
 import HTTPServer
 import Logging
 import ProgramSupport
@@ -75,13 +77,15 @@ struct ProxyCommand: AsyncParsableCommand, ServerCommand {
     func run() async throws {
         LogBootstrap.start(level: .notice)
         let logger = Logger(label: "proxy")
-        let shown = try certificate.map(ServerCertificate.init(directory:))
+        let shown = try certificate.map { directory in
+            try ServerCertificate.follow(directory, as: "certificate") { $0.log(to: logger) }
+        }
         let service = try ProxyService(
             placement: placement, nodes: node, balance: balance, authorities: authorities, jurisdictions: jurisdiction,
             logger: logger)
         let serving = await service.checkNodes()
         if let objection = service.objection { throw CommandFailure(objection) }
-        let server = try service.makeServer(showing: shown, nodeCount: node.count)
+        let server = try service.makeServer(showing: shown?.value, nodeCount: node.count)
         // The checks go on while the last requests finish.
         let watch = Task { await service.watchNodes() }
         defer { watch.cancel() }
@@ -92,7 +96,7 @@ struct ProxyCommand: AsyncParsableCommand, ServerCommand {
                 ServerOutput.announce(
                     "proxy of \(placement) listens on \(url); nodes that serve: \(serving) of \(node.count)")
                 ServiceManager.notify(.ready)
-                await server.keepCurrent(shown, from: certificate, logger: logger)
+                await service.followFiles(showing: shown, at: server)
             }
         } catch is CommandFailure {
             ServiceManager.notify(.stopping)

@@ -2,6 +2,7 @@ import Files
 
 /// What signs the requests to a bucket.
 struct S3Credentials: Sendable {
+    private static let names = ["AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY", "AWS_SESSION_TOKEN"]
     private static let fileLimit = 64 << 10
     /// A run of this many bytes of a credential counts as a quotation of it.
     private static let shortestQuotation = 12
@@ -14,29 +15,39 @@ struct S3Credentials: Sendable {
 
     /// Reads the role's file. Only if no file is named do AWS's variables count: they may have other rights.
     init(for role: LocationRole, of bucket: S3Bucket, environment: [String: String]) throws(ObjectStoreError) {
-        let names = ["AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY", "AWS_SESSION_TOKEN"]
-        let values: [String?]
-        let absence: ObjectStoreError
         if let path = environment[role.credentialsVariable], !path.isEmpty {
-            let place = "\(role.credentialsVariable): \(path)"
-            let profile = try Self.profile(for: role, at: path)
-            values = try names.map { name throws(ObjectStoreError) in
-                try Self.checked(profile[name.lowercased()], at: "\(place): \(name.lowercased())")
+            self = try FileMemory.read("access key for \(role.rawValue)", at: [path]) { () throws(ObjectStoreError) in
+                try S3Credentials(for: role, inFile: path)
             }
-            absence = ObjectStoreError(place, "requires aws_access_key_id and aws_secret_access_key in its profile")
-            source = role.credentialsVariable
-        } else {
-            values = try names.map { name throws(ObjectStoreError) in try Self.checked(environment[name], at: name) }
-            absence = ObjectStoreError(
-                "s3://\(bucket.name)",
-                "requires AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY to be set, or a credentials file in "
-                    + "\(role.credentialsVariable)")
-            source = names[0]
+            return
         }
+        let values = try Self.names.map { name throws(ObjectStoreError) in
+            try Self.checked(environment[name], at: name)
+        }
+        let absence = ObjectStoreError(
+            "s3://\(bucket.name)",
+            "requires AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY to be set, or a credentials file in "
+                + "\(role.credentialsVariable)")
+        try self.init(values, from: Self.names[0], absence: absence)
+    }
+
+    private init(for role: LocationRole, inFile path: String) throws(ObjectStoreError) {
+        let place = "\(role.credentialsVariable): \(path)"
+        let profile = try Self.profile(for: role, at: path)
+        let values = try Self.names.map { name throws(ObjectStoreError) in
+            try Self.checked(profile[name.lowercased()], at: "\(place): \(name.lowercased())")
+        }
+        let absence = ObjectStoreError(place, "requires aws_access_key_id and aws_secret_access_key in its profile")
+        try self.init(values, from: role.credentialsVariable, absence: absence)
+    }
+
+    /// `values` are those of `names`.
+    private init(_ values: [String?], from source: String, absence: ObjectStoreError) throws(ObjectStoreError) {
         guard let accessKey = values[0], let secret = values[1] else { throw absence }
         self.accessKey = accessKey
         self.secret = secret
         sessionToken = values[2]
+        self.source = source
     }
 
     /// At most `limit` bytes of a server's text, with `***` wherever it quotes a credential or a part of one.

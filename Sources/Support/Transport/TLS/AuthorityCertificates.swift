@@ -30,23 +30,12 @@ package enum AuthorityCertificates {
 }
 
 extension TLSCredentials {
-    /// Makes a client trust these authorities in place of its own, also after its identity is renewed. They are in DER.
-    /// `source` is what messages call them.
+    /// Makes a client trust these authorities in place of its own. They are in DER, and messages call them `source`.
     package mutating func trust(only authorities: [[UInt8]], from source: String) throws(TransportError) {
         guard let roots = try? authorities.map(AuthorityCertificates.parse) else {
             throw TransportError("\(source): the certificate of an authority cannot be read")
         }
         trustRoots = roots
         trustSource = source
-    }
-
-    /// The credentials of a renewed identity directory. Authorities from `trust(only:from:)` stay in force.
-    package func renewed(from directory: String) throws(TransportError) -> TLSCredentials {
-        var renewed = try TLSCredentials(directory: directory)
-        if let trustSource {
-            renewed.trustRoots = trustRoots
-            renewed.trustSource = trustSource
-        }
-        return renewed
     }
 }

@@ -1,9 +1,9 @@
-import Files
+package import Files
 import FoundationEssentials
 import NIOSSL
 
 /// The certificate and the key of a server whose clients check its host name. Any authority may have issued it.
-package struct ServerCertificate: Equatable, Sendable {
+package struct ServerCertificate: Sendable {
     private let directory: String
     private let chain: [NIOSSLCertificate]
     private let privateKey: NIOSSLPrivateKey
@@ -26,6 +26,15 @@ package struct ServerCertificate: Equatable, Sendable {
                     + "\(CertificateTerm.text(term.ends)): install a current one")
         }
         _ = try credentials.serverContext()
+    }
+
+    /// Reads the directory. `subject` is what news call the certificate.
+    package static func follow(
+        _ directory: String, as subject: String, report: @escaping FileNews.Report
+    ) throws(TransportError) -> FollowedFiles<ServerCertificate> {
+        try FollowedFiles(
+            subject, at: { CertificateFolder(directory).pathsWithoutAuthority }, report: report,
+            load: { () throws(TransportError) in try ServerCertificate(directory: directory) })
     }
 
     /// Credentials that accept callers without a certificate, and trust no authority.

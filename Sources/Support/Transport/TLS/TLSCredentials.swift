@@ -1,4 +1,4 @@
-import Files
+package import Files
 import FoundationEssentials
 import Glibc
 import NIOCore
@@ -15,9 +15,8 @@ package struct TLSCredentials: Sendable {
     package var admitsAnonymous = false
     /// Checks the certificates of callers and of other nodes after TLS has verified them.
     package var admission: (any ConnectionAdmission)?
-    /// The files that the credentials were read from. A client checks them whenever it connects, so that a renewed
-    /// identity needs no restart. Nil means that the credentials never change.
-    package var files: IdentityFiles?
+    /// The files that a client follows. Nil means that the credentials never change.
+    package var files: FollowedFiles<TLSCredentials>?
     /// The identity directory that messages name, if there is one.
     package var directory: String? {
         get { folder?.path }
@@ -35,7 +34,6 @@ package struct TLSCredentials: Sendable {
 
     /// Reads the three files of an identity directory. An error names the file and its problem.
     package init(directory: String) throws(TransportError) {
-        files = IdentityFiles(directory: directory)
         let folder = CertificateFolder(directory)
         self.folder = folder
         trustRoots = try Self.read(folder.authorityPath, expecting: "a certificate") {

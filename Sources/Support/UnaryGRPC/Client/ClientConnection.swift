@@ -17,6 +17,8 @@ final class ClientConnection: ChannelInboundHandler {
     var onStreamFree: () -> Void = {}
     var onGoAway: () -> Void = {}
     var onClosed: () -> Void = {}
+    /// The edition of the identity's files that the connection is made with.
+    var edition = 0
 
     private var context: ChannelHandlerContext?
     private(set) var calls: [HTTP2StreamID: OutgoingCall] = [:]
@@ -253,7 +255,8 @@ final class ClientConnection: ChannelInboundHandler {
         }
     }
 
-    private func beginDrain() {
+    /// Takes no further calls, and closes when the open ones have ended.
+    func beginDrain() {
         guard !isDraining else { return }
         isDraining = true
         if calls.isEmpty { closeSoon() }

@@ -1,3 +1,4 @@
+import Files
 import NIOCore
 import NIOPosix
 import Synchronization
@@ -5,49 +6,48 @@ import Transport
 
 /// The TLS context of a client's next connection.
 ///
-/// Credentials that came from a directory are looked at again whenever a connection is made, on a thread that may
-/// block: a renewed certificate, key or trust root is in use from the next connection on. Files that are missing, half
-/// written or do not fit together change nothing.
+/// Followed files are looked at whenever a connection is made, on a thread that may block.
 final class ClientIdentity: Sendable {
-    private struct State {
-        var context: TLSContext
-        /// What the context was made from. Nil: not from files, so there is nothing to look at again.
-        var files: IdentityFiles?
+    struct Prepared {
+        let context: TLSContext
+        /// The number of the files' edition that the context was made from.
+        let edition: Int
     }
 
-    private let first: TLSCredentials
-    private let state: Mutex<State>
+    private let files: FollowedFiles<TLSCredentials>?
+    private let prepared: Mutex<Prepared>
 
     init(_ credentials: TLSCredentials) throws(TransportError) {
-        first = credentials
-        state = Mutex(State(context: try Self.makeContext(credentials), files: credentials.files))
+        let edition = credentials.files?.edition
+        let context = try Self.makeContext(edition?.value ?? credentials)
+        files = credentials.files
+        prepared = Mutex(Prepared(context: context, edition: edition?.number ?? 0))
     }
 
     init(foreign credentials: TLSCredentials) throws(TransportError) {
         let context = try TLSContext(foreignClient: credentials, protocols: [grpcApplicationProtocol])
-        first = credentials
-        state = Mutex(State(context: context, files: nil))
+        files = nil
+        prepared = Mutex(Prepared(context: context, edition: 0))
     }
 
     private static func makeContext(_ credentials: TLSCredentials) throws(TransportError) -> TLSContext {
         try TLSContext(client: credentials, protocols: [grpcApplicationProtocol])
     }
 
-    /// Answers on `loop`, at once where there are no files.
-    func context(on loop: any EventLoop) -> EventLoopFuture<TLSContext> {
-        let current = state.withLock { $0 }
-        guard let files = current.files else { return loop.makeSucceededFuture(current.context) }
-        return NIOThreadPool.singleton.runIfActive(eventLoop: loop) { self.renewed(files.directory) }
-            .flatMapErrorThrowing { _ in current.context }
-    }
+    /// The number of the edition in force, as of the last look.
+    var edition: Int { files?.edition.number ?? 0 }
 
-    private func renewed(_ directory: String) -> TLSContext {
-        let current = state.withLock { $0 }
-        // The look comes before the reading: what changes in between is seen at the next connection.
-        guard let now = IdentityFiles(directory: directory), now != current.files,
-            let new = try? Self.makeContext(first.renewed(from: directory))
-        else { return current.context }
-        state.withLock { $0 = State(context: new, files: now) }
-        return new
+    /// Answers on `loop`, at once where there are no files.
+    func latest(on loop: any EventLoop) -> EventLoopFuture<Prepared> {
+        let former = prepared.withLock { $0 }
+        guard let files else { return loop.makeSucceededFuture(former) }
+        return NIOThreadPool.singleton.runIfActive(eventLoop: loop) { () -> Prepared in
+            files.look()
+            let edition = files.edition
+            guard edition.number != former.edition else { return former }
+            let new = Prepared(context: try Self.makeContext(edition.value), edition: edition.number)
+            self.prepared.withLock { $0 = new }
+            return new
+        }.flatMapErrorThrowing { _ in former }
     }
 }

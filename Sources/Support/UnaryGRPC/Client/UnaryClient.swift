@@ -1,8 +1,6 @@
-import Addressing
 import DequeModule
 package import NIOCore
 import NIOHTTP2
-import NIOPosix
 import NIOSSL
 import Retrying
 import Synchronization
@@ -31,6 +29,8 @@ package final class UnaryClient: @unchecked Sendable {
     }
 
     private var link = Link.idle
+    /// Whether a connection is being made that is to replace the present one.
+    private var isRenewing = false
     private var draining: [ObjectIdentifier: ClientConnection] = [:]
     private var queue: Deque<OutgoingCall> = []
     private var open: [UInt64: OutgoingCall] = [:]
@@ -256,14 +256,36 @@ package final class UnaryClient: @unchecked Sendable {
 
     private func connect() {
         link = .connecting
-        let (scheme, authority) =
-            switch target {
-            case .tls(let host, let port, _, _), .foreignTLS(let host, let port, _):
-                ("https", "\(HostPort(host: host, port: port))")
-            case .cleartext(let host, let port): ("http", "\(HostPort(host: host, port: port))")
-            case .unixSocket: ("http", "localhost")
-            }
-        let connection = ClientConnection(configuration: configuration, scheme: scheme, authority: authority)
+        openConnection { client, connection, cause in
+            client.failure = cause.map { ConnectionFailure(address: client.target.address, cause: $0) }
+            let usual = client.configuration.connectTimeout
+            client.connectTime = cause == .silent ? min(client.connectTime * 2, usual * 4) : usual
+            client.connectEnded(cause == nil ? connection : nil)
+        }
+    }
+
+    /// Moves to a new connection if the identity's files have changed since the present one was made. That one serves
+    /// until the server has accepted the new one, and then finishes its calls. On the loop.
+    package func renewConnection() {
+        guard case .ready(let former) = link, !isRenewing, former.edition != identity?.edition ?? 0 else { return }
+        isRenewing = true
+        openConnection { client, connection, cause in
+            client.isRenewing = false
+            guard cause == nil else { return }
+            guard case .ready(let current) = client.link, current === former else { return connection.close() }
+            client.link = .ready(connection)
+            client.draining[ObjectIdentifier(former)] = former
+            former.beginDrain()
+            client.drainQueue()
+        }
+    }
+
+    /// `completion` gets no cause if the connection is ready.
+    private func openConnection(
+        completion: @escaping (UnaryClient, ClientConnection, ConnectionFailure.Cause?) -> Void
+    ) {
+        let dialer = ClientDialer(target: target, configuration: configuration, eventLoop: eventLoop)
+        let connection = dialer.makeConnection()
         let attempt = ConnectAttempt(loop: eventLoop, timeout: connectTime)
         connection.onReady = { attempt.succeed() }
         connection.onStreamFree = { [weak self] in self?.drainQueue() }
@@ -276,40 +298,16 @@ package final class UnaryClient: @unchecked Sendable {
         }
         attempt.onEnd = { [weak self] cause in
             guard let self else { return connection.close() }
-            self.failure = cause.map { ConnectionFailure(address: self.target.address, cause: $0) }
-            let usual = self.configuration.connectTimeout
-            self.connectTime = cause == .silent ? min(self.connectTime * 2, usual * 4) : usual
-            self.connectEnded(cause == nil ? connection : nil)
+            completion(self, connection, cause)
         }
-        guard let identity else { return dial(connection, attempt, nil) }
-        identity.context(on: eventLoop).assumeIsolated().whenSuccess { [weak self] in
-            self?.dial(connection, attempt, $0)
+        guard let identity else { return dialer.dial(connection, attempt, nil) }
+        identity.latest(on: eventLoop).assumeIsolated().whenSuccess { [weak self] prepared in
+            // The time may have passed, or the client been closed, while the identity was looked at.
+            guard let self, attempt.isUnderWay else { return attempt.fail(.closed) }
+            if case .closed = self.link { return attempt.fail(.closed) }
+            connection.edition = prepared.edition
+            dialer.dial(connection, attempt, prepared.context)
         }
-    }
-
-    private func dial(_ connection: ClientConnection, _ attempt: ConnectAttempt, _ tls: TLSContext?) {
-        // The time may have passed, or the client been closed, while the identity was looked at.
-        guard attempt.isUnderWay, case .connecting = link else { return attempt.fail(.closed) }
-        let installer = ClientInstaller(target: target, tls: tls)
-        let bound = NIOLoopBound(connection, eventLoop: eventLoop)
-        let boundAttempt = NIOLoopBound(attempt, eventLoop: eventLoop)
-        let bootstrap = ClientBootstrap(group: eventLoop)
-            .connectTimeout(configuration.connectTimeout)
-            .channelOption(.maxMessagesPerRead, value: 4)
-            .channelInitializer { channel in
-                channel.eventLoop.makeCompletedFuture {
-                    boundAttempt.value.channel = channel
-                    try installer.install(channel, bound.value) { boundAttempt.value.fail($0) }
-                }
-            }
-        let connected: EventLoopFuture<any Channel> =
-            switch target {
-            case .tls(let host, let port, _, _), .foreignTLS(let host, let port, _), .cleartext(let host, let port):
-                bootstrap.channelOption(.tcpOption(.tcp_nodelay), value: 1).connect(host: host, port: port)
-            case .unixSocket(let path):
-                bootstrap.connect(unixDomainSocketPath: path)
-            }
-        connected.whenFailure { boundAttempt.value.fail(.init(connecting: $0)) }
     }
 
     private var noConnection: GRPCStatus {

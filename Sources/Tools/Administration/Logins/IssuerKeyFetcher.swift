@@ -86,6 +86,10 @@ struct IssuerKeyFetcher {
 
     private func bearerToken() throws -> String? {
         guard let tokenFile else { return nil }
+        return try FileMemory.read("token", at: [tokenFile]) { try Self.token(in: tokenFile) }
+    }
+
+    private static func token(in tokenFile: String) throws -> String {
         try SecretFileOption.require(tokenFile, of: "--token-file")
         let words = try TextFile.read(tokenFile, limit: 64 << 10, droppingMark: true).split(
             whereSeparator: \.isWhitespace)

@@ -1,4 +1,5 @@
 package import ClientAPI
+import FileFollowing
 import Files
 package import Identity
 package import NIOCore
@@ -16,20 +17,12 @@ extension FailoverClient {
         jurisdictions: [String] = [], trust: String? = nil, traceParent: TraceParent? = nil, balance: Balance = .first,
         warnsOfUnconfirmed: Bool = true
     ) async throws -> FailoverClient {
-        guard identity.isComplete else {
-            guard !CertificateFolder(identity.path).isKubernetesSecret else {
-                throw CommandFailure(
-                    "\(identity.path): there is no identity with ca.crt, tls.crt and tls.key; add what the Secret lacks"
-                )
-            }
-            throw CommandFailure(
-                "\(identity.path): there is no identity with ca.pem, cert.pem and key.pem; see 'claviger ca issue'")
-        }
-        let own = try identity.summary().requireIdentity(path: identity.certificatePath)
         do {
-            var configuration = try ClientConfiguration(
-                endpoints: endpoints, identityDirectory: identity.path, preferredRegions: preferredRegions)
-            configuration.trustDomain = own.trustDomain
+            let files =
+                try FileMemory.current?.keep(["identity", identity.path]) { try follow(identity) } ?? follow(identity)
+            var configuration = ClientConfiguration(
+                endpoints: endpoints, credentials: TLSCredentials(following: files), preferredRegions: preferredRegions)
+            configuration.trustDomain = try SPIFFEID(configuration.credentials.name ?? "").trustDomain
             if let trust { try configuration.trust(file: trust) }
             if let attemptTimeout { configuration.attemptTimeout = attemptTimeout }
             configuration.asksOthers = asksOthers
@@ -41,6 +34,20 @@ extension FailoverClient {
         } catch let error as TransportError {
             throw CommandFailure(error.message)
         }
+    }
+
+    private static func follow(_ identity: IdentityDirectory) throws -> FollowedFiles<TLSCredentials> {
+        guard identity.isComplete else {
+            guard !CertificateFolder(identity.path).isKubernetesSecret else {
+                throw CommandFailure(
+                    "\(identity.path): there is no identity with ca.crt, tls.crt and tls.key; add what the Secret lacks"
+                )
+            }
+            throw CommandFailure(
+                "\(identity.path): there is no identity with ca.pem, cert.pem and key.pem; see 'claviger ca issue'")
+        }
+        _ = try identity.summary().requireIdentity(path: identity.certificatePath)
+        return try TLSCredentials.follow(identity.path, report: FileNews.tell)
     }
 
     /// Once for a command or a request to the console, however many calls and pages it takes.

@@ -2,8 +2,8 @@ import Administration
 package import Files
 package import NIOHTTP1
 
-/// The files with a collector's token and headers. They are read for each request, and no error quotes them.
-package struct CollectorCredentials {
+/// The files with a collector's token and headers. No error quotes them.
+package struct CollectorCredentials: Sendable {
     private static let fileLimit = 16 << 10
     /// Headers that frame the request.
     private static let reserved = ["host", "content-length", "transfer-encoding", "content-encoding", "connection"]
@@ -17,6 +17,11 @@ package struct CollectorCredentials {
         self.tokenFile = tokenFile
         self.headerFile = headerFile
         self.scheme = scheme
+    }
+
+    /// The headers of the latest good files.
+    func headers(in memory: FileMemory) throws -> HTTPHeaders {
+        try memory.read("credential for the collector", at: [tokenFile, headerFile].compactMap { $0 }) { try headers() }
     }
 
     /// Reads both files.

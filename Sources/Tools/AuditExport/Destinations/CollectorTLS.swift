@@ -1,3 +1,4 @@
+import FileFollowing
 import Files
 import NIOCore
 import NIOPosix
@@ -5,35 +6,47 @@ import NIOSSL
 import TextArmor
 import Transport
 
-/// The files for TLS with a collector. They are read for each connection, so a renewed certificate needs no restart.
+/// The files for TLS with a collector. They are looked at for each connection, so a renewal needs no restart.
 package struct CollectorTLS {
     /// A PEM file; nil for the system's authorities.
     let authorities: String?
     /// A directory with a certificate and its key.
     let identity: String?
+    private let files = FileMemory(report: FileNews.tell)
 
     package init(authorities: String?, identity: String?) {
         self.authorities = authorities
         self.identity = identity
     }
 
+    /// Each context reads the system's authorities anew, if it uses them.
     func context() throws -> NIOSSLContext {
+        let followed = try files.keep(["TLS"]) { [authorities, identity] in
+            let folder = { @Sendable in identity.map { CertificateFolder($0).pathsWithoutAuthority } ?? [] }
+            return try FollowedFiles(
+                "TLS setting for the collector", at: { (authorities.map { [$0] } ?? []) + folder() },
+                report: FileNews.tell, load: { try Self.configuration(authorities: authorities, identity: identity) })
+        }
+        return try NIOSSLContext(configuration: followed.value)
+    }
+
+    private static func configuration(authorities: String?, identity: String?) throws -> TLSConfiguration {
         var configuration = TLSConfiguration.makeClientConfiguration()
         configuration.minimumTLSVersion = .tlsv12
         if let authorities {
             configuration.trustRoots = .certificates(try Self.read(authorities, NIOSSLCertificate.fromPEMBytes))
         }
-        guard let identity else { return try NIOSSLContext(configuration: configuration) }
+        guard let identity else { return configuration }
         let folder = CertificateFolder(identity)
         let chain = try Self.read(folder.certificatePath, NIOSSLCertificate.fromPEMBytes)
         configuration.certificateChain = chain.map { .certificate($0) }
         configuration.privateKey = .privateKey(
             try Self.read(folder.keyPath) { try NIOSSLPrivateKey(bytes: $0, format: .pem) })
-        guard let context = try? NIOSSLContext(configuration: configuration) else {
+        guard (try? NIOSSLContext(configuration: configuration)) != nil else {
             throw LocatedError(
                 identity, "\(folder.keyName) is not the key of the first certificate in \(folder.certificateName)")
         }
-        return context
+        return configuration
     }
 
     private static func read<Content>(_ path: String, _ parse: ([UInt8]) throws -> Content) throws -> Content {

@@ -1,5 +1,6 @@
 package import Administration
 package import AuditFormats
+import FileFollowing
 import Files
 import HTTPClient
 import NIOHTTP1
@@ -18,6 +19,7 @@ package final class HTTPSDestination: AuditDestination {
     private let format: AuditFormat
     private let tls: CollectorTLS?
     private let credentials: CollectorCredentials
+    private let files = FileMemory(report: FileNews.tell)
     private let splunk: SplunkCollector?
     /// The most bytes of a request with more than one record. An answer 413 lowers it for the rest of the run.
     private var batchLimit: Int
@@ -36,7 +38,7 @@ package final class HTTPSDestination: AuditDestination {
         credentials = CollectorCredentials(
             tokenFile: tokenFile, headerFile: headerFile, scheme: splunk == nil ? "Bearer" : "Splunk")
         _ = try self.tls?.context()
-        _ = try credentials.headers()
+        _ = try credentials.headers(in: files)
     }
 
     package func deliver(_ records: [ExportedRecord]) async throws {
@@ -131,7 +133,7 @@ package final class HTTPSDestination: AuditDestination {
     private func call(_ target: String, body: [UInt8], over connections: HTTPConnections) async throws
         -> CollectorAnswer.Fields?
     {
-        var headers = try credentials.headers()
+        var headers = try credentials.headers(in: files)
         let secrets = url.secrets + headers.flatMap { $0.value.split(separator: " ").map(String.init) }
         let defaults = [
             "content-type": splunk == nil ? "application/x-ndjson" : "application/json", "user-agent": "claviger",

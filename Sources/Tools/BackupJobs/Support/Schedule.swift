@@ -1,5 +1,6 @@
 package import Administration
 import ClientAPI
+import FileFollowing
 import Files
 import ObjectStorage
 import ProgramSupport
@@ -9,7 +10,8 @@ package enum Schedule {
     /// The intervals that a schedule can have, in milliseconds.
     package static let intervals: ClosedRange<Int64> = 60_000...366 * 86_400_000
 
-    /// Runs until a signal ends the program. What fails is said, and tried again within a minute.
+    /// Runs until a signal ends the program. What fails is said, and tried again within a minute. A run that finds
+    /// damaged credentials uses those of the run before.
     ///
     /// - Parameter endsIfMisconfigured: throws a failure that no retry mends, unless the work has succeeded before.
     ///   After a success the settings were right, and what has changed since may change back.
@@ -17,10 +19,11 @@ package enum Schedule {
         every period: PeriodArgument, endsIfMisconfigured: Bool = false, _ work: () async throws -> Void
     ) async throws -> Never {
         var pace = Pace(period: .milliseconds(period.milliseconds), endsIfMisconfigured: endsIfMisconfigured)
+        let files = FileMemory(report: FileNews.tell)
         while true {
             let began = ContinuousClock.now
             var failure: (any Error)?
-            do { try await work() } catch { failure = error }
+            do { try await FileMemory.$current.withValue(files) { try await work() } } catch { failure = error }
             let pause = try pace.pause(afterRunOf: .now - began, failure: failure)
             if let failure { Console.complain("claviger: \(failure)") }
             try await Task.sleep(for: pause)

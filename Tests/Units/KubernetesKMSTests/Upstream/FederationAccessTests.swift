@@ -18,7 +18,7 @@ import UnaryGRPC
     private var soon: ContinuousClock.Instant { .now + .seconds(20) }
 
     private func reload(_ access: FederationAccess) async -> Bool {
-        guard let former = await access.reload() else { return false }
+        guard let former = try? await access.reload() else { return false }
         await former.close()
         return true
     }

@@ -1,3 +1,4 @@
+import Files
 import Foundation
 import NIOCore
 import TestSupport
@@ -17,6 +18,10 @@ import UnaryGRPC
         }
     }
 
+    private func followed() throws -> TLSCredentials {
+        TLSCredentials(following: try TLSCredentials.follow(folder.path, report: { _ in }))
+    }
+
     private func who(_ client: UnaryClient) async throws -> String {
         String(buffer: try await client.echo("Who", within: .seconds(60)))
     }
@@ -31,7 +36,7 @@ import UnaryGRPC
     {
         var test = try await TestServer()
         try write(try test.authority.pem(["spiffe://claviger.local/workload/old"]))
-        let client = try test.client(as: try TLSCredentials(directory: folder.path)) { $0.waitsForReady = true }
+        let client = try test.client(as: try followed()) { $0.waitsForReady = true }
         #expect(try await who(client) == "spiffe://claviger.local/workload/old")
 
         let broken = try test.authority.pem(["spiffe://claviger.local/workload/broken"])
@@ -47,10 +52,34 @@ import UnaryGRPC
         #expect(try await who(client) == "spiffe://claviger.local/workload/new")
     }
 
+    @Test func `an open connection serves until the server has accepted its successor`() async throws {
+        let test = try await TestServer()
+        try write(try test.authority.pem(["spiffe://claviger.local/workload/old"]))
+        let credentials = try followed()
+        let client = try test.client(as: credentials)
+        #expect(try await who(client) == "spiffe://claviger.local/workload/old")
+
+        let stranger = try TestAuthority().pem(["spiffe://claviger.local/workload/stranger"])
+        try write((try test.authority.pem([]).ca, stranger.certificate, stranger.key))
+        #expect(credentials.files?.look() == .taken)
+        for _ in 0..<20 {
+            client.eventLoop.execute { client.renewConnection() }
+            #expect(try await who(client) == "spiffe://claviger.local/workload/old")
+            try await Task.sleep(for: .milliseconds(10))
+        }
+
+        try write(try test.authority.pem(["spiffe://claviger.local/workload/new"]))
+        #expect(credentials.files?.look() == .taken)
+        // No call fails on the way.
+        while try await who(client) != "spiffe://claviger.local/workload/new" {
+            client.eventLoop.execute { client.renewConnection() }
+        }
+    }
+
     @Test func `a renewed authority is trusted by the next connection`() async throws {
         let first = try await TestServer()
         try write(try first.authority.pem([TestServer.caller]))
-        let client = try first.client(as: try TLSCredentials(directory: folder.path)) { $0.waitsForReady = true }
+        let client = try first.client(as: try followed()) { $0.waitsForReady = true }
         #expect(try await who(client) == TestServer.caller)
         await first.server.shutdown()
 
