@@ -402,9 +402,9 @@ let package = Package(
         .target(
             name: "Signer",
             dependencies: [
-                "Addressing", "Authority", "ClientAPI", "Enrollment", "Files", "Identity", "Sovereignty", "Telemetry",
-                "Topology", "Transport", "UnaryGRPC", "WebTokens", "YAMLGuard", asn1, logging, nio, nioPosix, protobuf,
-                x509,
+                "Addressing", "Authority", "ClientAPI", "Enrollment", "FileFollowing", "Files", "Identity",
+                "Sovereignty", "Telemetry", "Topology", "Transport", "UnaryGRPC", "WebTokens", "YAMLGuard", asn1,
+                logging, nio, nioPosix, protobuf, x509,
             ]),
 
         // MARK: Sources/Tools

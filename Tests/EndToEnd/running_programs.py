@@ -304,6 +304,15 @@ class Stage:
         line = f"claviger ca serve --ca .local/ca --listen 127.0.0.1:{self.federation.ports.reserve()}"
         return Launch(line.split(), saying("signer started"))
 
+    def enrollment(self, volume: Volume) -> Launch:
+        """Its signer is away."""
+        token = self._place("token")
+        token.write_text("unused")
+        line = f"claviger ca enroll --follow --identity {self._place('enrolled')} --ca {volume.folder}/ca.pem"
+        line += f" --signer 127.0.0.1:{self.federation.ports.reserve()} --token-file {token}"
+        line += f" --name spiffe://{self.federation.trust_domain}/workload/pod"
+        return Launch(line.split(), saying("enrollment started"))
+
     def console(self, volume: Volume) -> Launch:
         return Launch(self._claviger("console", volume), console_probe())
 

@@ -95,12 +95,23 @@ def test_the_name_of_a_member_stays_with_its_key(signer, tmp_path):
     assert_done(signer.enroll("region/eu-west/node/eu-west", own))
 
 
+def test_the_signer_keeps_its_authority_while_a_file_is_half_written(signer, tmp_path):
+    key = signer.site.directory / "ca/ca-key.pem"
+    whole = key.read_bytes()
+    key.write_bytes(whole[:100])
+    try:
+        assert_done(signer.enroll("workload/aws/patient", tmp_path))
+    finally:
+        key.write_bytes(whole)
+    assert signer.log().count("new authority refused") == 1
+
+
 def test_the_signer_follows_its_file_and_keeps_the_last_good_one(signer, tmp_path):
     assert_done(signer.enroll("workload/gcp", tmp_path, *signer.token("gcp")))
     key = (tmp_path / "key.pem").read_bytes()
 
     signer.give(NAMES, [{"name": "workload/gcp", "dns": ["till.example"]}])
-    wait_for("the signer has read the file", lambda: "new callers in force" in signer.log())
+    wait_for("the signer has read the file", lambda: "new file of callers in force" in signer.log())
     signer.give(NAMES, ["operator/admin"])
     wait_for("the signer has refused the file", lambda: "no operator's name" in signer.log())
 

@@ -17,13 +17,13 @@ struct Enroller: Sendable {
         let certificate: Certificate?
     }
 
-    let callers: FollowedCallers
+    let callers: FollowedFiles<SignerCallers>
     let memory: FederationMemory
     let days: Int
 
     func enroll(_ request: Claviger_V1_EnrollRequest, at state: ServedAuthority.State) async throws -> Outcome {
         let authority = state.authority
-        let file = callers.current
+        let file = callers.value
         guard let identity = try? SPIFFEID(request.identity) else {
             throw GRPCStatus(.invalidArgument, "the requested name is not a SPIFFE ID")
         }

@@ -49,7 +49,7 @@ final class SignerHandler: AsyncUnaryService {
     }
 
     private func answer(_ call: UnaryCall) async throws -> Claviger_V1_SignerResponse {
-        let state = try await onThread { [served] in try served.reload() }
+        let state = try await onThread { [served] in try served.latest() }
         let identity: SPIFFEID?
         var issued: Certificate?
         switch SignerMethod.allCases[call.methodIndex] {

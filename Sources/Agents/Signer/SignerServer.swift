@@ -1,5 +1,6 @@
 package import Addressing
 import Authority
+import FileFollowing
 import Files
 import FoundationEssentials
 import Identity
@@ -19,15 +20,17 @@ package final class SignerServer: Sendable {
     private let server: UnaryServer
     private let logger: Logger
 
+    /// Short, because a caller of a newly trusted authority gets no connection before the next look.
+    private static let lookInterval = Duration.seconds(1)
     /// How often a signer that enrolls asks the nodes for what it must know when they are away.
     private static let memoryInterval = Duration.seconds(30)
 
     package init(_ settings: SignerSettings, logger: Logger) throws {
-        authority = try ServedAuthority(settings.authority)
+        authority = try ServedAuthority(settings.authority) { $0.log(to: logger) }
         let trustDomain = authority.current.authority.trustDomain
         enroller = try settings.callers.map { path in
             Enroller(
-                callers: try FollowedCallers(path: path, trustDomain: trustDomain),
+                callers: try SignerCallers.follow(path, trustDomain: trustDomain) { $0.log(to: logger) },
                 memory: try FederationMemory(settings), days: settings.days)
         }
         self.logger = logger
@@ -56,25 +59,10 @@ package final class SignerServer: Sendable {
     /// Follows its files and the federation until cancelled; then lets running calls finish.
     package func run() async {
         await withDiscardingTaskGroup { group in
-            if let enroller {
-                group.addTask { await self.follow(enroller.callers) }
-                group.addTask { await self.refresh(enroller.memory) }
-            }
-            await followAuthority()
+            if let enroller { group.addTask { await self.refresh(enroller.memory) } }
+            await followFiles()
         }
         await server.shutdown()
-    }
-
-    private func follow(_ callers: FollowedCallers) async {
-        while (try? await Task.sleep(for: .seconds(1))) != nil {
-            do {
-                if try await onThread({ try callers.reload() }) { logger.notice("new callers in force") }
-            } catch {
-                guard !Task.isCancelled else { return }
-                logger.error(
-                    "new callers refused; the former ones stay in force", metadata: [LogKey.errorReason: "\(error)"])
-            }
-        }
     }
 
     private func refresh(_ memory: FederationMemory) async {
@@ -88,21 +76,22 @@ package final class SignerServer: Sendable {
         } while (try? await Task.sleep(for: Self.memoryInterval)) != nil
     }
 
-    private func followAuthority() async {
+    private func followFiles() async {
         var told = EventThrottle<String>()
-        while (try? await Task.sleep(for: .seconds(1))) != nil {
+        await FileLooks.run(every: Self.lookInterval) { isAsked in
+            await FileLooks.offLoop { [callers = enroller?.callers] in callers?.look(isAsked: isAsked) }
             do {
-                let state = try await NIOThreadPool.singleton.runIfActive { [authority] in try authority.reload() }
+                let state = try await onThread { [authority] in try authority.latest(isAsked: isAsked) }
                 try server.replaceCredentials(state.credentials)
             } catch {
-                guard !Task.isCancelled, told.admits("\(error)") else { continue }
+                guard !Task.isCancelled, told.admits("\(error)") else { return }
                 logger.error("the authority cannot be used", metadata: [LogKey.errorReason: "\(error)"])
             }
         }
     }
 }
 
-/// An authority as its files are now, with the identity that it gives its signer. That one's key is in memory only.
+/// An authority by its last good files, with the identity that it gives its signer. That key is in memory only.
 final class ServedAuthority: Sendable {
     struct State {
         let authority: CertificateAuthority
@@ -119,20 +108,25 @@ final class ServedAuthority: Sendable {
         }
     }
 
-    private let directory: String
+    private let files: FollowedFiles<CertificateAuthority>
     private let state: Mutex<State>
 
-    init(_ directory: String) throws {
-        self.directory = directory
-        state = Mutex(try State(CertificateAuthority.load(from: directory)))
+    init(_ directory: String, report: @escaping FileNews.Report) throws {
+        let files = try FollowedFiles(
+            "authority", at: { CertificateAuthority.filePaths(in: directory) }, report: report,
+            check: { _ = try State($0) }, load: { try CertificateAuthority.load(from: directory) })
+        let first = try State(files.value)
+        self.files = files
+        state = Mutex(first)
     }
 
     var current: State { state.withLock { $0 } }
 
-    /// Reads the files; blocks for that.
-    func reload() throws -> State {
-        try state.withLock { state in
-            let found = try CertificateAuthority.load(from: directory)
+    /// Looks at the files; blocks for that. Throws if the authority in force cannot renew the signer's identity.
+    func latest(isAsked: Bool = false) throws -> State {
+        files.look(isAsked: isAsked)
+        return try state.withLock { state in
+            let found = files.value
             if found.bundle != state.authority.bundle || abs(state.made.timeIntervalSinceNow) > 600 {
                 state = try State(found)
             }

@@ -148,6 +148,11 @@ package struct CertificateAuthority: Sendable, CustomStringConvertible {
         return Certificate.SerialNumber(bytes: bytes)
     }
 
+    /// The files that `load` reads.
+    package static func filePaths(in directory: String) -> [String] {
+        ["\(directory)/ca.pem", "\(directory)/ca-key.pem", trustedPath(in: directory)]
+    }
+
     /// Reads `ca.pem` and `ca-key.pem`, and checks that they belong together. Authorities above this one may follow it
     /// in `ca.pem`.
     package static func load(from directory: String) throws(LocatedError) -> CertificateAuthority {

@@ -42,6 +42,7 @@ PROGRAMS = {
     "cache": Row(Stage.cache),
     "pkcs11": Row(Stage.pkcs11),
     "signer": Row(Stage.signer, files=()),
+    "enrollment": Row(Stage.enrollment, is_server=False, files=()),
     "console": Row(Stage.console, is_server=False),
     "export": job(Stage.export),
     "tail": job(Stage.tail),
