@@ -37,6 +37,7 @@ class ControlPlane:
             f"--service-account-private-key-file={PKI}/sa.key",
             f"--root-ca-file={PKI}/ca.crt",
             "--flex-volume-plugin-dir=/var/lib/flex",
+            # This feature requires a later etcd, and would fill the log.
             "--feature-gates=WatchListClient=false",
         ]
         machine.keep_running("etcd", self._etcd())
@@ -66,7 +67,7 @@ class ControlPlane:
             f"--service-account-issuer={ISSUER}",
             f"--service-account-key-file={PKI}/sa.pub",
             f"--service-account-signing-key-file={PKI}/sa.key",
-            # This feature requires a later etcd than conda-forge has, and would fill the log.
+            # This feature requires a later etcd, and would fill the log.
             "--feature-gates=SizeBasedListCostEstimate=false",
         ]
         if self._encryption:

@@ -25,15 +25,15 @@ class Host:
     is_root: bool
     controllers: frozenset[str]
     missing_programs: tuple[str, ...]
-    is_installed: bool
     lockable_bytes: float
     free_bytes: int
     refusal: str
 
 
 def obstacle() -> str | None:
-    """Returns why this machine cannot run clusters, as `cause; remedy`, or None if it can."""
-    return obstacle_of(_this_host())
+    """Returns why clusters cannot run here now, as `cause; remedy`, or None if they can."""
+    lack = None if installed.RECEIPT.exists() else "the programs of a cluster are missing; make deps-cluster"
+    return obstacle_of(this_host()) or lack
 
 
 def obstacle_of(host: Host) -> str | None:
@@ -52,12 +52,10 @@ def obstacle_of(host: Host) -> str | None:
         return f"nodes lock {_LOCKED_MEBIBYTES} MiB of memory; raise the limit that `ulimit -Hl` shows"
     if host.free_bytes < _FREE_GIBIBYTES << 30:
         return f"the machines' disks take {_FREE_GIBIBYTES} GiB; make room in {PARENT}"
-    if not host.is_installed:
-        return "the programs of a cluster are missing; make deps-cluster"
     return None
 
 
-def _this_host() -> Host:
+def this_host() -> Host:
     missing = tuple(name for name in _SYSTEM_PROGRAMS if not shutil.which(name, path=installed.SYSTEM_PATH))
     _, lockable = resource.getrlimit(resource.RLIMIT_MEMLOCK)
     is_root = os.geteuid() == 0
@@ -65,7 +63,6 @@ def _this_host() -> Host:
         is_root=is_root,
         controllers=frozenset(name for own in cgroups.own() for name in own.controllers),
         missing_programs=missing,
-        is_installed=installed.RECEIPT.exists(),
         lockable_bytes=float("inf") if lockable == resource.RLIM_INFINITY else lockable,
         free_bytes=shutil.disk_usage(PARENT).free,
         refusal=_refusal() if is_root and not missing else "",

@@ -3,9 +3,11 @@
 import ctypes
 import json
 import os
+import socket
 import subprocess
 import sys
 from collections.abc import Mapping, Sequence
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path, PurePosixPath
 
 from local_clusters.cgroups import Cgroup
@@ -16,6 +18,8 @@ NAMESPACES = ("--mount", "--net", "--uts", "--ipc", "--cgroup", "--pid")
 _PRIVATE_FOLDERS = ("/etc", "/run", "/var/lib", "/var/log")
 _INIT = Path(__file__).with_name("init.py")
 _CLONE_NEWNET = 0x40000000
+
+_libc = ctypes.CDLL(None, use_errno=True)
 
 
 class Sandbox:
@@ -110,11 +114,24 @@ class Sandbox:
             command, folder=self.disk, environment=self.environment, stdin="\n".join(lines).encode(), check=True
         )
 
-    def join_network(self) -> None:
-        """Moves the calling thread into its network for good. Names are still resolved as on the host."""
+    def connect(self, address: tuple[str, int], seconds: float) -> socket.socket:
+        """Opens a TCP connection from its network to an IPv4 address, with this timeout."""
+        # A thread can change its network by itself, and a socket stays in the one where it was made.
+        with ThreadPoolExecutor(max_workers=1) as thread:
+            connection = thread.submit(self._new_socket).result()
+        connection.settimeout(seconds)
+        try:
+            connection.connect(address)
+        except OSError:
+            connection.close()
+            raise
+        return connection
+
+    def _new_socket(self) -> socket.socket:
         with open(f"/proc/{self.pid}/ns/net", "rb") as namespace:
-            if ctypes.CDLL(None, use_errno=True).setns(namespace.fileno(), _CLONE_NEWNET) != 0:
+            if _libc.setns(namespace.fileno(), _CLONE_NEWNET) != 0:
                 raise RunError(f"The network of {self.name} cannot be joined: {os.strerror(ctypes.get_errno())}.")
+        return socket.socket()
 
     def _running(self) -> subprocess.Popen[bytes]:
         if self._unshare is None:

@@ -13,6 +13,7 @@ from local_federation import RunError, wait_for
 
 # A machine has so many local volumes. None is used twice.
 VOLUMES = tuple(f"/var/lib/volumes/{number}" for number in range(1, 13))
+# This file has the certificate of the cluster's authority that every machine has, and its key.
 KUBELET_CERTIFICATE = "/var/lib/kubelet/pki/kubelet-client-current.pem"
 _IMPORT_ATTEMPTS = 3
 
@@ -50,6 +51,7 @@ class Worker:
         machine.write("/etc/kubernetes/kube-proxy.conf", kubeconfig({"kube-proxy": proxy}))
         machine.write(f"{PKI}/ca.crt", kubelet.authority.decode())
         machine.write(KUBELET_CERTIFICATE, (kubelet.certificate + kubelet.key).decode())
+        machine.path(KUBELET_CERTIFICATE).chmod(0o600)
         machine.path("/etc/kubernetes/manifests").mkdir(exist_ok=True)
         for volume in VOLUMES:
             # A new ext4 disk belongs to root, and has this folder.
