@@ -35,25 +35,25 @@ class Typed:
     exit_codes: list[int]
 
 
-class Reader:
-    """A shell in a federation's folder. Variables and background jobs last until its `with` block ends.
+class Shell:
+    """The bash that `command` starts. Variables and background jobs last until its `with` block ends.
 
-    `replacements` maps text of the pages to that of the test, in commands and in output. It begins with the ports of
-    `topology`, the file from which the federation was started. `varying` has further patterns for `missing_lines`.
+    `replacements` maps text of the pages to that of the test, in commands and in output. `varying` has further patterns
+    for `missing_lines`. A block of commands may take `seconds`.
     """
 
     def __init__(
-        self, federation: Federation, topology: Path | None = None, environment: Mapping[str, str] | None = None
+        self, command: Sequence[str], *, folder: Path, environment: Mapping[str, str], seconds: float = COMMAND_SECONDS
     ) -> None:
-        self.federation = federation
-        self.replacements: dict[str, object] = dict(_moved_ports(topology, federation)) if topology else {}
+        self.replacements: dict[str, object] = {}
         self.varying: list[str] = []
+        self._seconds = seconds
         self._scratch = tempfile.TemporaryDirectory(prefix="reader-")
         self._count = 0
         self._shell = subprocess.Popen(
-            ["bash"],
-            cwd=federation.folder,
-            env=environment or federation.programs.environment(),
+            command,
+            cwd=folder,
+            env=environment,
             stdin=subprocess.PIPE,
             stdout=subprocess.PIPE,
             text=True,
@@ -117,7 +117,7 @@ class Reader:
         source = f"source {shlex.quote(str(script))} </dev/null &>{shlex.quote(str(output))}"
         self._send(f'exit_codes=(); {source}; echo "${{exit_codes[*]}}"\n')
         assert self._shell.stdout
-        has_ended, _, _ = select.select([self._shell.stdout], [], [], COMMAND_SECONDS)
+        has_ended, _, _ = select.select([self._shell.stdout], [], [], self._seconds)
         answer = self._shell.stdout.readline() if has_ended else ""
         printed = output.read_text(encoding="utf-8", errors="replace")
         assert answer, f"These commands hang, or have ended the shell:\n{commands}printed:\n{printed}"
@@ -127,6 +127,22 @@ class Reader:
         assert self._shell.stdin
         self._shell.stdin.write(text)
         self._shell.stdin.flush()
+
+
+class Reader(Shell):
+    """A shell in a federation's folder.
+
+    Its replacements begin with the ports of `topology`, the file from which the federation was started.
+    """
+
+    def __init__(
+        self, federation: Federation, topology: Path | None = None, environment: Mapping[str, str] | None = None
+    ) -> None:
+        moved_ports = _moved_ports(topology, federation) if topology else {}
+        environment = environment or federation.programs.environment()
+        super().__init__(["bash"], folder=federation.folder, environment=environment)
+        self.federation = federation
+        self.replacements |= moved_ports
 
 
 def _moved_ports(topology: Path, federation: Federation) -> dict[str, str]:
