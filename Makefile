@@ -63,6 +63,7 @@ export DEBUG_INFO ?= no
 .PHONY: bench-costs deps-costs deps-databases deps-pkcs11 deps-ci-debian deps-ci deps-validator
 .PHONY: deps-disasters disasters explore figures fuzzer deps-chart deps-monitoring deps-package
 .PHONY: package test-package test-kubernetes test-monitoring
+.PHONY: deps-cluster cluster-host test-cluster demo-clusters
 
 # Builds share one folder, and tests need the machine to themselves.
 .NOTPARALLEL:
@@ -142,6 +143,14 @@ deps-key-services: deps-python deps-moto ## install OpenBao, moto, PyKMIP and th
 deps-kubernetes: deps-python ## install etcd, kube-apiserver and kubectl for the long tests; needs micromamba
 	@tools/install-kubernetes kubectl
 
+deps-cluster: deps-test ## install kubelets, containerd and the control plane for the tests in real clusters; needs micromamba
+	@tools/install-packages ca-certificates libseccomp2
+	@tools/install-cluster
+
+# A host that cannot run clusters says so before anything is installed or built.
+cluster-host:
+	@$(TOOL) local_clusters
+
 # The measure for failover, and an HSM and key services that can be taken away.
 deps-disasters:
 	@tools/install-packages iproute2
@@ -211,6 +220,9 @@ demo-kubernetes: deps-test ## Secrets of a real kube-apiserver outlive a region,
 	@$(MAKE) --no-print-directory quick-programs
 	CLAVIGER_BIN=$(QUICK) $(TOOL) kubernetes_demo
 
+demo-clusters: cluster-host deps-cluster programs ## as root: one federation in three clusters, and a fourth that outlives power cuts
+	CLAVIGER_BIN=$(BIN) PYTHONPATH=tools:Tests/EndToEnd python3 Tests/EndToEnd/several_clusters/demo.py
+
 deps-package:
 	@tools/install-packages dpkg-dev python3 ca-certificates
 
@@ -233,6 +245,9 @@ deps-chart: deps-validator
 
 test-kubernetes: deps-chart ## check chart and manifests against the API's schemas; needs helm or micromamba
 	@PATH="$(abspath $(VALIDATOR))/bin:$$PATH:$(abspath $(HELM))" packaging/test-kubernetes
+
+test-cluster: cluster-host deps-python deps-cluster programs ## as root: run the image and the chart under real kubelets
+	@$(TOOL) test_runner --build $(BIN) --only cluster --strict
 
 PROMTOOL := .build/prometheus/usr/bin/promtool
 

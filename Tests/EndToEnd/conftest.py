@@ -18,16 +18,18 @@ from local_federation import ROOT, Federation, Programs, RunError
 from local_federation.signals import interrupt_on_signals
 
 if TYPE_CHECKING:
+    from cluster_administrator import Administrator
     from kmip_site import KMIPSite
     from page_reader import Reader
     from partner_site import PartnerSite
     from vault_site import Caller, VaultSite
 
     from disaster_driver.scene import Scene
+    from local_clusters import ClusterPlan, Site
     from local_console import Browser, Console
 
-# The federations that exist at the moment. Their logs are added to the report of a failure.
-FEDERATIONS: list[Federation] = []
+# The federations and clusters that exist at the moment. Their logs are added to the report of a failure.
+FEDERATIONS: list[Federation | Site] = []
 
 
 @pytest.hookimpl(wrapper=True)
@@ -271,6 +273,26 @@ def module_partners(programs, request, tmp_path_factory) -> PartnerSite:
 def own_partners(programs, request, tmp_path) -> PartnerSite:
     """The federations of `partners`, for this test alone."""
     return start_partners(programs, tmp_path, request)
+
+
+@pytest.fixture(scope="module")
+def new_administrator(programs) -> Iterator[Callable[..., Administrator]]:
+    """Provides real Kubernetes clusters that are off and have the image of the programs, for the tests of one file."""
+    from cluster_administrator import Administrator, obstacle_for
+
+    from local_clusters import Site
+
+    if reason := obstacle_for(programs):
+        pytest.skip(f"SKIPPED: {reason}")
+
+    def provide_clusters(*plans: ClusterPlan) -> Administrator:
+        site = cleanup.enter_context(Site(plans, programs=programs.folder))
+        FEDERATIONS.append(site)
+        cleanup.callback(FEDERATIONS.remove, site)
+        return cleanup.enter_context(Administrator(site, programs))
+
+    with ExitStack() as cleanup:
+        yield provide_clusters
 
 
 @pytest.fixture(scope="session")

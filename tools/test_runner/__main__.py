@@ -14,7 +14,7 @@ from test_runner.report import account
 from test_runner.results import Result, Verdict, closing_line
 from test_runner.skips import ALLOWED_SKIPS, is_ci, read_allowed_skips, refuse_skip
 from test_runner.stage_run import CANCELLED_SECONDS, SWIFT_TESTS, Settings, run_stage
-from test_runner.stages import LONG_STAGES, STAGES, Stage, SwiftStage
+from test_runner.stages import LONG_STAGES, LONGEST_STAGES, STAGES, Stage, SwiftStage
 
 _LOGS = Path(".build/test-logs")
 _KEPT_LOGS = 30
@@ -127,7 +127,7 @@ def main() -> int:
     if is_filter_idle:
         lines.append(f"error: no test matches '{settings.filter}'; name a target, a suite, a function or a Python file")
     if is_long_stage_left_out:
-        names = ", ".join(stage.name for stage in LONG_STAGES)
+        names = ", ".join(stage.name for stage in LONG_STAGES if stage not in LONGEST_STAGES)
         lines.append(f"'make verify' adds the stages {names}, and the tests of the proof tools.")
     lines.append(closing_line(results))
     with settings.log.open("a") as log:

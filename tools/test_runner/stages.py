@@ -130,6 +130,11 @@ _KUBERNETES_FOLDER = "Tests/EndToEnd/kubernetes_clusters"
 KUBERNETES_STAGE = PytestStage("kubernetes", folders=(_KUBERNETES_FOLDER,))
 _DATABASES_FOLDER = "Tests/EndToEnd/databases"
 DATABASES_STAGE = PytestStage("databases", folders=(_DATABASES_FOLDER,))
+# The tests in these two folders run real kubelets, and require root.
+CLUSTER_STAGE = PytestStage("cluster", folders=("Tests/EndToEnd/one_cluster",), limit_seconds=3600)
+CLUSTERS_STAGE = PytestStage("clusters", folders=("Tests/EndToEnd/several_clusters",), limit_seconds=7200)
+# `make verify` leaves these long stages to `make verify-all`.
+LONGEST_STAGES = (CLUSTERS_STAGE,)
 LONG_STAGES = (
     LONG_COMPUTING_STAGE,
     LONG_STAGE,
@@ -141,6 +146,8 @@ LONG_STAGES = (
     PKCS11_STAGE,
     KMIP_STAGE,
     DATABASES_STAGE,
+    CLUSTER_STAGE,
+    CLUSTERS_STAGE,
 )
 
 # A stage is defined by what it leaves out. A second --filter would add to the user's filter instead of narrowing it.
@@ -175,6 +182,8 @@ STAGES: tuple[Stage, ...] = (
     PKCS11_STAGE,
     KMIP_STAGE,
     DATABASES_STAGE,
+    CLUSTER_STAGE,
+    CLUSTERS_STAGE,
 )
 
 

@@ -32,3 +32,9 @@ def closures(context: Context, module: str) -> Figure:
 def kubernetes_demo(context: Context) -> Figure:
     context.succeed([sys.executable, "-m", "kubernetes_demo"], {"CLAVIGER_BIN": str(BUILD)})
     return Figure("every claim holds")
+
+
+def clusters_demo(context: Context) -> Figure:
+    environment = {"CLAVIGER_BIN": str(BUILD), "PYTHONPATH": "tools:Tests/EndToEnd"}
+    context.succeed([sys.executable, "Tests/EndToEnd/several_clusters/demo.py"], environment)
+    return Figure("every claim holds")

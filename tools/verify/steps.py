@@ -5,7 +5,7 @@ from dataclasses import replace
 from functools import partial
 
 from test_runner.stage_run import PYTHON, SWIFT_TESTS
-from test_runner.stages import STAGES
+from test_runner.stages import LONGEST_STAGES, STAGES, Stage
 from verify import benchmarks, checks, disasters, packages, scenarios, simulated, simulation, suites
 from verify.folders import BUILD
 from verify.inputs import BUILD_TARGET, Inputs
@@ -26,6 +26,10 @@ def _closures(inputs: Inputs) -> list[Part]:
         for name, target in inputs.package.targets.items()
         if target.is_test
     ]
+
+
+def _stage(stage: Stage) -> Step:
+    return Step(stage.name, partial(suites.parts_of_stage, stage=stage.name))
 
 
 def _single(part: Part) -> Step:
@@ -51,7 +55,7 @@ _COSTS = [PYTHON, "-m", "call_costs", str(BUILD), "--profiles", ".build/call-cos
 STEPS: tuple[Step, ...] = (
     Step(BUILD_PART, _build),
     Step("closures", _closures, unit="modules"),
-    *(Step(stage.name, partial(suites.parts_of_stage, stage=stage.name)) for stage in STAGES),
+    *(_stage(stage) for stage in STAGES if stage not in LONGEST_STAGES),
     Step("conformance", simulated.conformance),
     _make("monitoring", "test-monitoring", needs="deps-monitoring"),
     _make("chart", "test-kubernetes", needs="deps-chart"),
@@ -79,6 +83,8 @@ LONG_STEPS: tuple[Step, ...] = (
     Step("chaos-full", scenarios.full_set, unit="scenarios"),
     Step("mutants", simulated.seeded_bugs, unit="groups"),
     Step("fuzz", simulated.fuzzing),
+    *map(_stage, LONGEST_STAGES),
+    _single(Part("demo-clusters", partial(checks.clusters_demo), Pace.ALONE, needs=("deps-cluster",))),
     _single(Part("install", partial(packages.installation), Pace.ALONE, needs_internet=True, limit_minutes=90)),
 )
 

@@ -32,6 +32,8 @@ _NEEDS = {
     "pkcs11-clients": (*_RELEASES, "deps-pkcs11"),
     "kmip-clients": (*_RELEASES, "deps-kmip"),
     "databases": (*_RELEASES, "deps-databases"),
+    "cluster": ("deps-python", "deps-cluster"),
+    "clusters": (*_RELEASES, "deps-cluster"),
 }
 # These files flood a node while they write to it. Like any load, the flood starves the writes unless it has a core.
 _LOADED_FILES = ("Tests/Proof/IntegrationTests/NodeLimitTests.swift",)
