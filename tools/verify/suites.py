@@ -35,8 +35,7 @@ _NEEDS = {
     "cluster": ("deps-python", "deps-cluster"),
     "clusters": (*_RELEASES, "deps-cluster"),
 }
-# These files flood a node while they write to it. Like any load, the flood starves the writes unless it has a core.
-_LOADED_FILES = ("Tests/Proof/IntegrationTests/NodeLimitTests.swift",)
+_FLOODING_TAG = ".tags(.flooding)"
 _TIMED_FILE = re.compile(r"^pytestmark = .*\bmark\.timed\b", re.MULTILINE)
 
 
@@ -79,7 +78,7 @@ def _swift_files(target: str, inputs: Inputs) -> Iterator[tuple[Part, tuple[str,
         # The identifier of a test ends with its file and its place there.
         selected = rf"^{target}\..*/{re.escape(Path(file).name)}:"
         part = _swift_part(file, target, selected, modules=described.dependencies, own=own)
-        if file in _LOADED_FILES:
+        if _FLOODING_TAG in texts[file]:
             part = replace(part, pace=Pace.LOADED)
         yield part, stages.stages_of_suite(target, Path(file).stem)
 

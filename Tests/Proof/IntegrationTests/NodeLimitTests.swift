@@ -16,7 +16,7 @@ import UnaryGRPC
 /// What a node does with its descriptors: when there are few of them, and when it begins anew.
 @Suite(.serialized, .enabled(if: Programs.areBuilt, Programs.absence), .timeLimit(.minutes(3)))
 struct NodeLimitTests {
-    @Test("More callers than a node has descriptors are refused, and its writes go on")
+    @Test("More callers than a node has descriptors are refused, and its writes go on", .tags(.flooding))
     func callers() async throws {
         try await TestFederation.run { federation, client in
             let name = "eu-west"
