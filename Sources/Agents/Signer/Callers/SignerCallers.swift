@@ -45,6 +45,9 @@ package struct SignerCallers: Sendable {
     /// The federation's operators, for nodes that are too old to name them. Nil if the file does not say.
     package internal(set) var operators: [String]?
 
+    /// Every name that somebody can get.
+    package var grants: [NameGrant] { accounts.flatMap { $0.names.values.joined() } + machines.flatMap(\.names) }
+
     /// The account of a token. Only the key that has signed it tells its cluster, because issuers may be equal.
     package func caller(withToken text: String, now: Int64) async throws(GRPCStatus) -> Caller {
         guard text.utf8.count <= EnrollmentCredential.tokenLimit, let token = SignedJWT(text) else {

@@ -1,12 +1,14 @@
 import Bytes
 import Foundation
 import KubernetesAPI
+import KubernetesRelease
 import KubernetesRewrite
 import KubernetesStorage
+import StrictJSON
 
-/// What `claviger kubernetes inspect` and `rewrite` read from a cluster.
+/// What `claviger kubernetes inspect`, `rewrite` and `release` read from a cluster.
 enum KubernetesDecoders {
-    static let all = [value, snapshot, metrics, kubeconfig]
+    static let all = [value, snapshot, metrics, kubeconfig, pod, nodeReport]
 
     private struct Memory: RandomAccessBytes {
         let bytes: Data
@@ -64,6 +66,36 @@ enum KubernetesDecoders {
                     + "# HELP other\nprocess_start_time_seconds 1.7e+09\n")
         },
         examine: { input in ServerMetrics(parsing: input) == nil ? .refused : .accepted })
+
+    /// One object stands for both the StatefulSet and its pod.
+    private static let pod = FuzzedDecoder(
+        "pod", from: "an API server", shape: .text,
+        seeds: {
+            VaultDecoders.seeds(
+                """
+                {"metadata":{"uid":"u","generation":1,"labels":{"controller-revision-hash":"r"}},\
+                "status":{"observedGeneration":1,"updateRevision":"r","podIP":"10.0.0.1",\
+                "conditions":[{"type":"Ready","status":"True"}],\
+                "containerStatuses":[{"name":"node","restartCount":2,"state":{"running":{}}}]}}
+                """)
+        },
+        examine: { input in
+            guard let object = try? JSON(parsing: input) else { return .refused }
+            let pod = NodePod("eu-1", statefulSet: object, pod: object)
+            guard case .absent = pod.state, pod.isReady else { return .accepted }
+            throw FuzzFinding("a pod that is absent is ready")
+        })
+
+    private static let nodeReport = FuzzedDecoder(
+        "node-report", from: "a node's metrics port", shape: .text,
+        seeds: { VaultDecoders.seeds("claviger_sealed 0\nclaviger_group_term{group=\"2\"} 3\n") },
+        examine: { input in
+            let text = VaultDecoders.text(input)
+            guard NodeReport(metrics: text, isReady: true, reasons: text).standing != .empty else {
+                throw FuzzFinding("a node that is ready would restart without the doctor's leave")
+            }
+            return .accepted
+        })
 
     private static let kubeconfig = FuzzedDecoder(
         "kubeconfig", from: "an operator's file",

@@ -9,7 +9,7 @@ enum LoginDecoders {
     static let all = [token, jwt, keySet, method] + rows
 
     /// The Ed25519 key of the test vectors in RFC 8032, and the generator of P-256.
-    private static let webKeys = """
+    static let webKeys = """
         {"keys":[{"kty":"OKP","crv":"Ed25519","kid":"a","x":"11qYAYKxCrfVS_7TyWQHOg7hcvPapiMlrwIaaPcHURo"},\
         {"kty":"EC","crv":"P-256","alg":"ES256","x":"axfR8uEsQkf4vOblY6RA8ncDfYEt6zOg9KE5RdiYwpY",\
         "y":"T-NC4v4af5uO5-tKfA-eFivOM1drMV7Oy7ZAaDe_UfU"},{"kty":"RSA","n":"wQ","e":"AQAB"}]}
