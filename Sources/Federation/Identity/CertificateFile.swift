@@ -8,9 +8,9 @@ package enum CertificateFile {
     /// The largest file that is read, in bytes.
     package static let limit = 64 * 1024
 
-    /// The parts of a text. Throws if one is damaged.
+    /// The parts of a text. Throws if one is damaged. Released versions accept a file whose last part is cut off.
     package static func documents(in text: String) throws -> [PEMDocument] {
-        try PEMText(text).blocks.map { block in
+        try PEMText(text).blocksBeforeCut.map { block in
             guard let bytes = block.bytes else { throw ASN1Error.invalidPEMDocument(reason: "a part is damaged") }
             return PEMDocument(type: block.label, derBytes: bytes)
         }

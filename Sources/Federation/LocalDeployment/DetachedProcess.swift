@@ -20,14 +20,18 @@ package final class DetachedProcess: Sendable {
     package static func spawn(
         _ executable: String, arguments: [String], environment: [String: String] = [:], log: String
     ) throws(LocatedError) -> DetachedProcess {
+        // posix_spawn could not tell a missing folder of the log from a missing program.
+        let output = open(log, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0o600)
+        guard output >= 0 else { throw LocatedError(log, "cannot be opened: \(SystemError.phrase)") }
+        defer { close(output) }
         var actions = posix_spawn_file_actions_t()
         var attributes = posix_spawnattr_t()
         guard posix_spawn_file_actions_init(&actions) == 0 else { throw LocatedError(executable, "out of memory") }
         defer { posix_spawn_file_actions_destroy(&actions) }
         guard posix_spawnattr_init(&attributes) == 0 else { throw LocatedError(executable, "out of memory") }
         defer { posix_spawnattr_destroy(&attributes) }
+        posix_spawn_file_actions_adddup2(&actions, output, STDOUT_FILENO)
         posix_spawn_file_actions_addopen(&actions, STDIN_FILENO, "/dev/null", O_RDONLY, 0)
-        posix_spawn_file_actions_addopen(&actions, STDOUT_FILENO, log, O_WRONLY | O_CREAT | O_APPEND, 0o600)
         posix_spawn_file_actions_adddup2(&actions, STDOUT_FILENO, STDERR_FILENO)
         var none = sigset_t()
         sigemptyset(&none)

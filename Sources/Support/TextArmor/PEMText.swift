@@ -79,6 +79,12 @@ package struct PEMText: Hashable, Sendable {
     /// The parts, whose lines may have any length (RFC 7468, section 2). Whatever stands between them is passed over.
     package var blocks: [PEMBlock] { parts.compactMap(\.block) }
 
+    /// The parts, without a last one that the end of the text cuts off.
+    package var blocksBeforeCut: [PEMBlock] {
+        let parts = parts
+        return parts.dropLast(parts.last?.end == nil ? 1 : 0).compactMap(\.block)
+    }
+
     /// The text in the form that the parsers of TLS libraries take. Indentation stays.
     package var normalized: [UInt8] { Self.text(of: lines) }
 

@@ -34,6 +34,13 @@ import X509
         try CertificateFile.all(authority(name).issue(id, days: days).certificatePEM, path: "")[0]
     }
 
+    @Test(arguments: [27, 28, 60, 200])
+    func `a last part that is cut off does not spoil the certificates before it`(length: Int) throws {
+        let whole = try authority("EU").issue(node, days: 1).certificatePEM
+        #expect(try CertificateFile.all(whole + whole.prefix(length), path: "").count == 1)
+        #expect(throws: LocatedError.self) { try CertificateFile.all(whole.prefix(length) + "\n" + whole, path: "") }
+    }
+
     private func redeem(_ secret: [UInt8], by name: String, as id: SPIFFEID? = nil, after time: Double = 0) throws
         -> Certificate
     {

@@ -14,6 +14,13 @@ struct DetachedProcessTests {
     /// Whether the kernel still has the process, be it only as a child that nobody has waited for.
     private static func isInTable(_ pid: Int32) -> Bool { kill(pid, 0) == 0 }
 
+    @Test func `a log in a missing folder is not taken for a missing program`() {
+        let error = #expect(throws: LocatedError.self) {
+            try DetachedProcess.spawn("/bin/sh", arguments: [], log: "/missing/log")
+        }
+        #expect(error?.place == "/missing/log")
+    }
+
     @Test func `a child that ends is taken out of the process table, though nobody asks for it`() async throws {
         let pid = try Self.spawn("exit 0").pid
         while Self.isInTable(pid) { try await Task.sleep(for: .milliseconds(5)) }
