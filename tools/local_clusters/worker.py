@@ -9,13 +9,12 @@ from local_clusters.images import BUSYBOX
 from local_clusters.installed import NETWORK_PLUGINS
 from local_clusters.layout import Addresses
 from local_clusters.sandbox import Sandbox
-from local_federation import RunError, wait_for
+from local_federation import wait_for
 
 # A machine has so many local volumes. None is used twice.
 VOLUMES = tuple(f"/var/lib/volumes/{number}" for number in range(1, 13))
 # This file has the certificate of the cluster's authority that every machine has, and its key.
 KUBELET_CERTIFICATE = "/var/lib/kubelet/pki/kubelet-client-current.pem"
-_IMPORT_ATTEMPTS = 3
 
 _CONTAINERD = f"""\
 version = 2
@@ -23,6 +22,9 @@ version = 2
 disabled_plugins = [
   "io.containerd.internal.v1.opt", "io.containerd.snapshotter.v1.aufs", "io.containerd.snapshotter.v1.zfs",
 ]
+# containerd 1.6 can collect a blob while it imports it, so it collects nothing in the time of a run.
+[plugins."io.containerd.gc.v1.scheduler"]
+startup_delay = "24h"
 [plugins."io.containerd.grpc.v1.cri"]
 sandbox_image = "{BUSYBOX}"
 # Without CAP_SYS_RESOURCE no process may lower its OOM score.
@@ -120,9 +122,4 @@ def import_image(machine: Sandbox, name: str, archive: Path) -> None:
     wait_for(f"containerd listens on {machine.name}", machine.path("/run/containerd/containerd.sock").exists)
     # An archive names only a tag. Without the base name, ctr invents one by which the kubelet finds nothing.
     names = [f"--base-name={name.rpartition(':')[0]}", f"--index-name={name}"]
-    # containerd 1.6 sometimes collects a blob while it imports it.
-    for _ in range(_IMPORT_ATTEMPTS):
-        result = machine.run("ctr", "--namespace=k8s.io", "images", "import", *names, str(archive), check=False)
-        if result.code == 0:
-            return
-    raise RunError(f"{machine.name} cannot import {archive}:\n{result.stderr}")
+    machine.run("ctr", "--namespace=k8s.io", "images", "import", *names, str(archive))

@@ -60,7 +60,7 @@ class InstalledChart:
     def upgrade(self, *, exit_code: int = 0) -> str:
         """Runs the guide's `helm upgrade` with the files as they are now, and returns what it printed."""
         [block] = snippets("kubernetes-upgrades.md", "2. Upgrade one cluster after another")
-        command, _ = _commands(block)
+        command, _ = commands_of(block)
         ending = f" # exits with {exit_code}" if exit_code else ""
         return self.administrator.play_step(Step("", f"{command}{ending}\n"))
 
@@ -122,11 +122,11 @@ export CLAVIGER_IDENTITY=$PWD/ann CLAVIGER_ENDPOINT={",".join(administrator.endp
             values["ports"] = {"http": 7701}
             # The nodes then learn of another authority in seconds.
             values["pods"] = {"nodes": {"args": ["--signer-interval=5"]}}
-        install, *checks = _commands(installing)
+        install, *checks = commands_of(installing)
         administrator.run(install)
         for command in checks:
             administrator.play_step(Step("", f"{command}\n"), is_repeated=True)
 
 
-def _commands(block: str) -> list[str]:
+def commands_of(block: str) -> list[str]:
     return re.split(r"(?<!\\)\n", block.strip())

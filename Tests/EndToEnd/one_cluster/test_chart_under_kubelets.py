@@ -36,7 +36,7 @@ def test_a_drain_spares_the_quorum_while_a_node_is_cut_off(chart):
     runs = node_runs(cluster)
     machine = chart.machines["eu-1"].name
     drain = ["drain", machine, "--pod-selector=app.kubernetes.io/name=clavigerd"]
-    rule = ["FORWARD", "--protocol=tcp", "--match=multiport", "--ports=7101", "--jump=DROP"]
+    rule = ["FORWARD", "-p", "tcp", "-m", "multiport", "--ports", "7101", "-j", "DROP"]
 
     chart.machines["eu-3"].run("iptables", "--table=mangle", "--insert", *rule)
     try:
