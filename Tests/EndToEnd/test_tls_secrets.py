@@ -63,6 +63,22 @@ def test_a_node_and_a_command_use_a_secret(site):
     assert len(site.json("ca", "trust", "--identity=secret")) == 2
 
 
+def test_the_doctor_fails_while_a_node_would_not_start_with_its_secret(site):
+    key = site.directory / "nodes/eu-west/identity/..data/tls.key"
+    good = key.read_bytes()
+
+    def doctor_says() -> bool:
+        result = site.claviger("doctor", check=False)
+        return result.code == 1 and "refuses the new files of its identity" in result.text
+
+    key.write_bytes((site.folder / "secret/tls.key").read_bytes())
+    try:
+        wait_for("the doctor fails", doctor_says)
+    finally:
+        key.write_bytes(good)
+    wait_for("the doctor has forgotten it", lambda: not doctor_says())
+
+
 @pytest.mark.parametrize(
     "line",
     [

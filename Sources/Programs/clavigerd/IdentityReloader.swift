@@ -58,6 +58,9 @@ final class IdentityReloader: Sendable {
     /// Why the certificate in force cannot be used now; nil within its term.
     var problem: String? { inForce.problem() ?? admission.ownProblem }
 
+    /// Whether the files on disk are not those in force, because the node cannot use them.
+    var refusesFiles: Bool { files.problem != nil }
+
     /// The authorities in force that name another trust domain.
     var foreignAuthorities: [String] {
         guard let identity = inForce.identity else { return [] }

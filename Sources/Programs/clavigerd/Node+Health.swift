@@ -158,6 +158,9 @@ extension Node {
         facts.authorityDaysLeft = identityReloader.admission.authorityDaysLeft
         facts.renewalFailures = identityReloader.renewer?.failures ?? 0
         facts.certificateProblem = identityReloader.problem
+        if identityReloader.refusesFiles { facts.refusedFiles.append("identity") }
+        if http?.certificate.refusesFiles == true { facts.refusedFiles.append("HTTP certificate") }
+        if kmip?.certificate.refusesFiles == true { facts.refusedFiles.append("KMIP certificate") }
         facts.foreignAuthorities = identityReloader.foreignAuthorities
         facts.kmip = kmip?.facts
         return facts

@@ -21,7 +21,7 @@ final class NodeHTTP: Sendable {
     let failures: FailedAuthentications
     let loops: MultiThreadedEventLoopGroup
     let address: HostPort
-    private let certificate: ShownCertificate
+    let certificate: ShownCertificate
 
     /// Nil for a node without an `httpPort`.
     init?(

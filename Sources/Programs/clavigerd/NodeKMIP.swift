@@ -26,7 +26,7 @@ final class NodeKMIP: Sendable {
     let loops: MultiThreadedEventLoopGroup
     private let ports: [KMIPOptions.Port]
     private let failures: FailedAuthentications
-    private let certificate: ShownCertificate
+    let certificate: ShownCertificate
     private let admission: CertificateAdmission
 
     /// Nil for a node without `--kmip`.

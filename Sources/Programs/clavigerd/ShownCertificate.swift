@@ -45,6 +45,9 @@ final class ShownCertificate: Sendable {
     /// What the port shows now. They trust the node's authorities.
     var credentials: TLSCredentials { state.withLock { $0.credentials } }
 
+    /// Whether the files in the directory are not those in force, because the port cannot use them.
+    var refusesFiles: Bool { files?.problem != nil }
+
     func replaceIdentity(_ identity: TLSCredentials, by install: Install) throws {
         try state.withLock { state in
             state.identity = identity

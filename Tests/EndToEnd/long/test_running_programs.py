@@ -155,6 +155,9 @@ def test_each_program_keeps_its_files_while_they_are_damaged_and_follows_a_new_a
         for follower in followers:
             follower.await_more(REFUSAL, 0)
         assert [follower.count(REFUSAL) for follower in followers] == [1] * len(followers)
+        for server in (follower for follower in followers if follower.row.is_server):
+            server.process.send(signal.SIGHUP)
+            server.await_more(REFUSAL, 1)
 
         def hand_out(step, authority):
             issued = issue(federation, federation.operator, authority)

@@ -39,13 +39,13 @@ package final class FederationAccess: Sendable {
         let directory = configuration.identity
         let others = configuration.trust.map { [$0] } ?? []
         firstWatch = FileWatch("identity", at: { CertificateFolder(directory).filePaths + others }) {
-            Self.log($0, about: directory, to: logger)
+            Self.log(problem: $0.problem, about: directory, to: logger)
         }
         upstream = try await Self.upstream(configuration, metrics: metrics)
     }
 
-    private static func log(_ news: FileNews, about directory: String, to logger: Logger) {
-        guard let problem = news.problem else {
+    private static func log(problem: String?, about directory: String, to logger: Logger) {
+        guard let problem else {
             return logger.notice("the renewed identity is in use", metadata: [LogKey.path: "\(directory)"])
         }
         logger.warning(
@@ -79,9 +79,13 @@ package final class FederationAccess: Sendable {
             var watch = firstWatch
             var reminder = CertificateReminder()
             remind(by: &reminder)
-            await FileLooks.run(every: lookInterval) { _ in
+            await FileLooks.run(every: lookInterval) { isAsked in
+                let known = watch.problem
                 if let former = await takeChange(noticedBy: &watch) {
                     closings.addTask { await self.closeLater(former) }
+                }
+                if isAsked, known != nil, known == watch.problem {
+                    Self.log(problem: known, about: configuration.identity, to: logger)
                 }
                 metrics.identityRefused.set(watch.problem == nil ? 0 : 1)
                 remind(by: &reminder)

@@ -32,6 +32,12 @@ extension Diagnosis {
             examine(certificateEnd: end, of: node.name, now: now)
         }
         examineRenewal(of: node)
+        for subject in node.refusedFiles {
+            add(
+                .failure, .certificate, node.name,
+                "refuses the new files of its \(subject), and would not start with them",
+                advice: "do not restart the node; mend the files or their Secret, as its log says")
+        }
         examine(foreignAuthorities: node.foreignAuthorities, of: node.name)
         if let kmip = node.kmip { examine(kmip, of: node.name, now: now) }
         if let host = node.host { examine(host, of: node.name, usableDescriptors: node.usableDescriptors) }

@@ -201,6 +201,8 @@ package struct NodeFacts: Sendable {
     package var renewalFailures = 0
     /// Why the certificate cannot be used now.
     package var certificateProblem: String?
+    /// The certificates, such as `HTTP certificate`, whose changed files the node has refused.
+    package var refusedFiles: [String] = []
     /// The trusted authorities that name another trust domain.
     package var foreignAuthorities: [String] = []
     /// Nil for a node without KMIP ports.
