@@ -24,7 +24,7 @@ class Options(unittest.TestCase):
     def test_every_pod_gets_the_common_ones_and_the_plugin_stays_where_it_is(self) -> None:
         common = {"annotations": {"a": "b"}, "nodeSelector": {"pool": "keys"}, "env": [{"name": "A", "value": "b"}]}
         found = templates({"priorityClassName": "keys", "commonLabels": {"team": "a"}, "pods": {"all": common}})
-        self.assertEqual(len(found), 11)
+        self.assertEqual(len(found), 13)
         for name, template in found.items():
             with self.subTest(name):
                 spec = template["spec"]

@@ -13,6 +13,7 @@ import yaml  # type: ignore[import-untyped]
 from chart_rendering import CHART, ENROLLED, FULL, JOB, ON, ROOT, SIGNER, helm, named, nodes, objects, pod, render
 
 HOOKS = {"upgrade": ON | {"identitySecret": "id"}}
+PRIVATE_KEY = "-----BEGIN EC PRIVATE KEY-----"
 
 
 def notes(values: dict[str, Any]) -> str:
@@ -23,6 +24,17 @@ def notes(values: dict[str, Any]) -> str:
 
 def arguments(workload: Any) -> Any:
     return pod(workload)["containers"][0]["args"]
+
+
+def as_stored(made: dict[tuple[str, str], Any]) -> dict[tuple[str, str], Any]:
+    """The API server drops an empty account, and copies any other to the deprecated field."""
+    for workload in (item for (kind, _), item in made.items() if kind in ("StatefulSet", "Deployment", "CronJob")):
+        spec = pod(workload)
+        name = spec.pop("serviceAccountName", "") or spec.pop("serviceAccount", "")
+        if name:
+            spec["serviceAccountName"] = name
+            spec.setdefault("serviceAccount", name)
+    return made
 
 
 class ReleasedValues(unittest.TestCase):
@@ -63,7 +75,7 @@ class ReleasedValues(unittest.TestCase):
             expected = objects(values, chart=self.released)
             for chart in (CHART, self.reusing):
                 with self.subTest(name, chart=chart.name):
-                    self.assertEqual(objects(values, chart=chart), expected)
+                    self.assertEqual(as_stored(objects(values, chart=chart)), as_stored(expected))
 
     def test_new_values_need_no_defaults(self) -> None:
         for values in (FULL, ENROLLED, SIGNER):
@@ -95,7 +107,8 @@ class Hooks(unittest.TestCase):
 
         self.assertLess(weight("ConfigMap", "claviger-check"), weight("Job", "claviger-check"))
         for kind in ("ServiceAccount", "Role", "RoleBinding"):
-            self.assertLess(weight(kind, "claviger-passphrases"), weight("Job", "claviger-passphrases"))
+            for name in ("claviger-departures", "claviger-passphrases"):
+                self.assertLess(weight(kind, name), weight("Job", name))
 
     def test_argo_restarts_without_waiting_for_a_broken_pod(self) -> None:
         annotations = render("Job", FULL)["claviger-upgrade"]["metadata"]["annotations"]
@@ -144,7 +157,7 @@ class Hooks(unittest.TestCase):
         self.assertIn("need an identity", helm(nodes(1) | {"upgrade": ON}).stderr)
         self.assertIn("need an identity", helm(nodes(1) | {"upgrade": ENROLLED["upgrade"]}).stderr)
         self.assertIn("only one of", helm(ENROLLED | {"upgrade": ENROLLED["upgrade"] | HOOKS["upgrade"]}).stderr)
-        self.assertEqual(objects(HOOKS), {})
+        self.assertEqual({name for _, name in objects(HOOKS)}, {"claviger-departures"})
 
 
 class Enrollment(unittest.TestCase):
@@ -189,9 +202,12 @@ class Enrollment(unittest.TestCase):
         other = {"placement": "eu", "identityName": "spiffe://keys.example/other", "shares": "/s", "wipe": ON}
         cases: list[tuple[dict[str, Any], str]] = [
             ({"signer": ""}, "needs `signer`"),
+            ({"signer": "signer.example"}, "needs `signer`"),
+            ({"topology": PRIVATE_KEY}, "a private key"),
+            ({"nodes": ENROLLED["nodes"] * 2}, "listed twice"),
             ({"enrollment": enrollment | {"trustDomain": ""}}, "trustDomain"),
             ({"enrollment": enrollment | {"authorities": "ca.pem"}}, "--set-file"),
-            ({"enrollment": enrollment | {"authorities": enrollment["authorities"] + "PRIVATE KEY"}}, "a private key"),
+            ({"enrollment": enrollment | {"authorities": enrollment["authorities"] + PRIVATE_KEY}}, "a private key"),
             ({"nodes": [{"name": "upgrade", "region": "r"}]}, "the account of a hook"),
             ({"enrollment": {}, "upgrade": {}}, "identityName needs `enrollment`"),
             ({"jobs": [job | {"identitySecret": "id"}]}, "set one of"),
@@ -214,6 +230,8 @@ class Signer(unittest.TestCase):
 
     def test_what_cannot_work_is_refused(self) -> None:
         self.assertIn("without nodes", helm(SIGNER | nodes(1)).stderr)
+        with_key = SIGNER["signerServer"] | {"files": {"etcd.pem": PRIVATE_KEY}}
+        self.assertIn("a private key", helm({"signerServer": with_key}).stderr)
         for field, empty in (("authoritySecret", ""), ("callers", ""), ("endpoints", list[str]())):
             self.assertIn(field, helm({"signerServer": SIGNER["signerServer"] | {field: empty}}).stderr)
 

@@ -157,6 +157,12 @@ def test_doubtful_options_get_a_warning(machine: Federation) -> None:
     assert all(text in warnings for text in ("no key encrypts secrets", "its only endpoint", "a cluster's DNS"))
 
 
+def test_a_signer_that_may_run_in_the_cluster_gets_a_warning(machine: Federation) -> None:
+    machine.claviger("ca", "init", "--dir=ca", "--trust-domain=keys.example")
+    warnings = setup(machine, KEY, "--enroll", "--signer=signer.keys.svc:7401", "--ca=ca/ca.pem").stderr
+    assert "the signer at signer.keys.svc:7401 needs a cluster's DNS" in warnings
+
+
 def test_nodes_that_may_run_in_the_cluster_get_a_warning(machine: Federation) -> None:
     text = (
         (ROOT / "topology/three.yaml").read_text(encoding="utf-8").replace("host: 127.0.0.1", "host: eu-1.keys.svc", 1)

@@ -54,6 +54,8 @@ spec:
     metadata:
       labels: {"app.kubernetes.io/instance":"claviger","app.kubernetes.io/name":"clavigerd","claviger/node":"eu-1"}
     spec:
+      serviceAccountName: ""
+      serviceAccount: ""
       automountServiceAccountToken: false
       enableServiceLinks: false
       terminationGracePeriodSeconds: 60

@@ -91,8 +91,8 @@ struct Enroller: Sendable {
         let owner = if case .key(let pinned) = obstacle { "the key \(pinned)" } else { "the key with which it has run" }
         throw GRPCStatus(
             .alreadyExists,
-            "the name of the node \(node) belongs to \(owner); if that key is lost, run 'claviger ca unpin \(node)' at "
-                + "the signer")
+            "the name of the node \(node) belongs to \(owner); if that key is lost, run 'claviger ca unpin \(node) "
+                + "--state \(memory.directory)' at the signer")
     }
 }
 

@@ -9,6 +9,7 @@ import Topology
 
 /// Keeps on disk what a signer must still know while no node answers: which nodes have keys, and what is revoked.
 final class FederationMemory: Sendable {
+    let directory: String
     let pins: NodePinStore
     private let nodes: [ClientEndpoint]
     private let tokens: [JoinTokenStore]
@@ -31,6 +32,7 @@ final class FederationMemory: Sendable {
         }
         let path = "\(state)/revoked"
         let text = TextFile.exists(path) ? try TextFile.read(path, limit: Self.revocationsLimit) : ""
+        directory = state
         self.pins = pins
         nodes = settings.nodes
         tokens = [state, settings.authority].map(JoinTokenStore.init(authority:))

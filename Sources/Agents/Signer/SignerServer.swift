@@ -48,6 +48,12 @@ package final class SignerServer: Sendable {
             onRefusal: { handler.logRefusal("\($0.cause)", from: $0.address) })
     }
 
+    /// Reads the files as a start does, and writes nothing.
+    package static func check(authority: String, callers: String) throws {
+        let trustDomain = try ServedAuthority(authority) { _ in }.current.authority.trustDomain
+        _ = try SignerCallers.follow(callers, trustDomain: trustDomain) { _ in }
+    }
+
     package var trustDomain: String { authority.current.authority.trustDomain }
 
     /// Opens the port, and returns its number.

@@ -76,6 +76,11 @@ package struct ClusterSetup: Sendable {
         for endpoint in settings.endpoints where [".svc", ".cluster.local"].contains(where: endpoint.host.hasSuffix) {
             warnings.append("\(endpoint) needs a cluster's DNS, which the plugin does not use")
         }
+        if let signer = settings.enrollment?.signer, [".svc", ".cluster.local"].contains(where: signer.host.hasSuffix) {
+            warnings.append(
+                "the signer at \(signer) needs a cluster's DNS, which the plugin does not use: give it a name outside, "
+                    + "and never run it in a cluster whose Secrets the federation encrypts")
+        }
         return warnings
     }
 

@@ -13,7 +13,7 @@ import yaml
 from local_federation import ROOT, Federation, Result
 
 NODES = ["eu-west", "eu-central", "eu-north"]
-TOPOLOGY = (ROOT / "topology/three.yaml").read_text(encoding="utf-8")
+TOPOLOGY = (ROOT / "topology/three.yaml").read_text(encoding="utf-8").replace("host:", "listen: 0.0.0.0, host:")
 BROKEN = "broken"
 
 

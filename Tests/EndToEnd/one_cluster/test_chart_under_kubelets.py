@@ -6,6 +6,7 @@ import pytest
 from cluster_administrator import CHART, DOMAIN, condition, create, is_ready, node_pods, node_runs, pods
 from cluster_callers import Gateway
 from installed_chart import HOSTS, KEY, PLAN, REGIONS, TOPOLOGY, InstalledChart
+from page_blocks import Step
 
 from local_clusters import BUSYBOX
 from local_federation import wait_for
@@ -69,6 +70,55 @@ def test_a_misspelt_topology_fails_the_upgrade_and_restarts_no_node(chart):
     assert "lisen: unknown field" in chart.cluster.kubectl("logs", "job/claviger-check").text
     assert chart.cluster.json("get", "configmap", "claviger-topology")["data"] == {"topology.yaml": TOPOLOGY}
     assert node_runs(chart.cluster) == runs
+
+
+@pytest.mark.parametrize("count", [1, 0])
+def test_a_release_that_drops_working_nodes_is_refused(chart, count):
+    runs = node_runs(chart.cluster)
+
+    with chart.restoring("values.yaml"):
+        with chart.values() as values:
+            del values["nodes"][count:]
+        printed = chart.upgrade(exit_code=1)
+
+    assert "eu-2, eu-3, which the federation still uses" in printed, printed
+    assert node_runs(chart.cluster) == runs
+
+
+def test_a_node_changes_from_enrollment_to_a_secret_and_back(chart):
+    administrator, cluster = chart.administrator, chart.cluster
+    administrator.run(f"""
+claviger ca issue --ca ca --uri {DOMAIN}/region/eu-west/node/eu-1 --dns {HOSTS["eu-1"]} --out own
+kubectl create secret generic own --from-file own
+""")
+
+    with chart.restoring("values.yaml"):
+        with chart.values() as values:
+            values["nodes"][0]["identitySecret"] = "own"
+        chart.upgrade()
+    account = node_pods(cluster)["eu-1"]["spec"]["serviceAccountName"]
+    chart.upgrade()
+
+    assert [account, node_pods(cluster)["eu-1"]["spec"]["serviceAccountName"]] == ["default", "claviger-eu-1"]
+
+
+def test_a_faulty_file_of_callers_fails_the_release_of_a_signer(chart):
+    administrator = chart.administrator
+    signer = {"enabled": True, "authoritySecret": "authority", "endpoints": administrator.endpoints}
+    administrator.write("signer.yaml", json.dumps({"signerServer": signer}))
+    administrator.run("kubectl create namespace signer; kubectl -n signer create secret generic authority --from-file ca")
+    install = f"helm upgrade --install signer {CHART} --namespace signer --wait --values signer.yaml"
+    install += " --set-file signerServer.callers=callers.yaml,signerServer.files."
+
+    try:
+        administrator.run(rf"{install}'main\.jwks'=main.jwks")
+        printed = administrator.play_step(Step("", f"{install}other=main.jwks # exits with 1\n"))
+        files = chart.cluster.json("get", "configmap", "signer-signer", "--namespace=signer")["data"]
+    finally:
+        administrator.run("helm uninstall signer --namespace signer --ignore-not-found")
+
+    assert "main.jwks" in printed
+    assert files.keys() == {"callers.yaml", "main.jwks"}
 
 
 def test_a_release_whose_pods_do_not_start_fails_after_one_node_and_the_next_mends_it(chart):

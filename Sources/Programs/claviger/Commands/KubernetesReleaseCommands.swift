@@ -9,6 +9,7 @@ import Identity
 import KubernetesAPI
 import KubernetesRelease
 import ProgramSupport
+import Signer
 import Topology
 
 extension KubernetesCommand {
@@ -16,7 +17,7 @@ extension KubernetesCommand {
     struct Release: ParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "release", abstract: "Does the work of the Helm chart's hooks.",
-            subcommands: [Check.self, Passphrases.self, Restart.self])
+            subcommands: [Check.self, CheckSigner.self, Departures.self, Passphrases.self, Restart.self])
     }
 }
 
@@ -58,6 +59,37 @@ extension KubernetesCommand.Release {
             let check = ReleaseCheck(nodes: node, ports: ports, enrolledNames: enrolls)
             try check.run(topologyPath: topology, formerPath: formerTopology, sealsFolder: seals)
             try Console.say("the files fit \(node.joined(separator: ", "))")
+        }
+    }
+
+    struct CheckSigner: ParsableCommand {
+        static let configuration = CommandConfiguration(
+            commandName: "check-signer",
+            abstract: "Checks that a signer could start with an authority and its callers.",
+            discussion: "It calls no node and no cluster, and exits with 1 if it finds a problem.")
+
+        @Option(name: .customLong("ca"), help: ArgumentHelp("The authority's directory.", valueName: "dir"))
+        var authority: String
+
+        @Option(help: ArgumentHelp("The new file of callers.", valueName: "file"))
+        var callers: String
+
+        func run() throws {
+            try SignerServer.check(authority: authority, callers: callers)
+            try Console.say("a signer can start with these files")
+        }
+    }
+
+    struct Departures: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            commandName: "departures", abstract: "Checks that a release keeps every node whose pod is ready.",
+            discussion: "It exits with 1 if the release has a ready pod of a node that no --node names.")
+
+        @OptionGroup var options: ReleaseOptions
+
+        func run() async throws {
+            try await KubernetesRelease.Departures(from: options.nodes, access: options.access()).check()
+            try Console.say("the release drops no node that works")
         }
     }
 
@@ -169,7 +201,7 @@ struct ReleaseOptions: ParsableArguments {
     var release: String
 
     @Option(help: ArgumentHelp("A node of the release. Can be repeated.", valueName: "name"))
-    var node: [String]
+    var node: [String] = []
 
     @Option(
         help: ArgumentHelp(

@@ -1,3 +1,4 @@
+import Addressing
 import Administration
 import Files
 import ProgramSupport
@@ -58,6 +59,9 @@ package struct ReleaseCheck {
             guard let node = topology.node(named: name) else {
                 problems.append("the topology has no node \(name): add it there, or take it out of `nodes`")
                 continue
+            }
+            if HostKind(node.listen ?? node.host) != .unspecified {
+                problems.append("node \(name) would not listen at its pod's address: give it `listen: 0.0.0.0`")
             }
             problems += mismatchedPorts(of: node)
             if let former { problems += Self.changedIdentity(of: node, in: topology, since: former) }

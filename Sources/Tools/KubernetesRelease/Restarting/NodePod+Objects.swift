@@ -39,10 +39,12 @@ extension NodePod {
         let isAfterTopology = metadata["creationTimestamp"]?.text ?? "" > topology.flatMap(Self.lastChange) ?? ""
         let hasRevision = metadata["labels"]?["controller-revision-hash"]?.text == revision
         isCurrent = hasRevision && (topology == nil || isAfterTopology)
-        isReady = Self.condition("Ready", of: pod)?["status"]?.text == "True"
+        isReady = Self.isReady(pod)
         metricsAddress = Self.metricsAddress(of: pod)
         report.complaint = Self.containers(of: pod).compactMap(Self.trouble).joined(separator: "; ")
     }
+
+    static func isReady(_ pod: JSON) -> Bool { condition("Ready", of: pod)?["status"]?.text == "True" }
 
     private static func state(of pod: JSON) -> State {
         let containers = containers(of: pod)

@@ -2,13 +2,12 @@
 {{- define "claviger.enrolls" -}}
 {{- $enrollment := .Values.enrollment | default dict }}
 {{- if $enrollment.enabled }}
-{{- if not .Values.signer }}{{ fail "enrollment needs `signer`, the HOST:PORT of the signer" }}{{ end }}
+{{- if not (regexMatch ".:[0-9]+$" (.Values.signer | default "")) }}
+{{- fail "enrollment needs `signer`, the HOST:PORT of the signer" }}
+{{- end }}
 {{- if not $enrollment.trustDomain }}{{ fail "enrollment needs enrollment.trustDomain, as in the topology" }}{{ end }}
 {{- if not (contains "-----BEGIN CERTIFICATE-----" ($enrollment.authorities | default "")) }}
 {{- fail "enrollment needs the signer's ca.pem: add --set-file enrollment.authorities=FILE" }}
-{{- end }}
-{{- if contains "PRIVATE KEY" $enrollment.authorities }}
-{{- fail "enrollment.authorities is public, but contains a private key: name the signer's ca.pem alone" }}
 {{- end -}}
 true
 {{- end }}

@@ -41,6 +41,23 @@ metadata:
   {{- end }}
 {{- end }}
 
+{{/* The text of a file for a ConfigMap, which is no place for a key. Takes a list of the value's name and the text. */}}
+{{- define "claviger.publicText" -}}
+{{- if regexMatch "-----BEGIN [A-Z ]*PRIVATE KEY" (last .) }}
+{{- fail (printf "%s goes into a ConfigMap, but contains a private key: name a file without one" (first .)) }}
+{{- end }}
+{{- toJson (last .) }}
+{{- end }}
+
+{{/*
+The account of a pod. Takes its name, which is empty for the namespace's default. The API server copies the name to the
+deprecated field, and would copy it back when an upgrade only leaves it out.
+*/}}
+{{- define "claviger.podAccount" -}}
+serviceAccountName: {{ quote . }}
+serviceAccount: {{ quote . }}
+{{- end }}
+
 {{/* An account whose pods get only the tokens that they ask for. Takes what the metadata takes. */}}
 {{- define "claviger.account" -}}
 apiVersion: v1

@@ -101,8 +101,8 @@ spec:
   securityContext:
     {{- include "claviger.podUser" . | nindent 4 }}
     fsGroupChangePolicy: OnRootMismatch
+  {{- include "claviger.podAccount" (ternary "" .account (empty $job.identityName)) | nindent 2 }}
   {{- with $job.identityName }}
-  serviceAccountName: {{ $.account }}
   {{- $enrollment := dict "root" $.root "name" . "folder" "/etc/claviger/identity"
     "mount" "{name: identity, mountPath: /etc/claviger/identity}" }}
   initContainers:

@@ -14,16 +14,12 @@
 {{- $labels := printf "{app.kubernetes.io/name: claviger-signer, app.kubernetes.io/instance: %q}" .Release.Name }}
 {{- $object := dict "root" . "name" $name "labels" $labels }}
 {{- $service := $signer.service | default dict }}
-{{- with $signer.callers }}
+{{- if $signer.callers }}
 ---
 apiVersion: v1
 kind: ConfigMap
 {{ include "claviger.metadata" $object }}
-data:
-  callers.yaml: {{ toJson . }}
-  {{- range $file, $text := $signer.files }}
-  {{ quote $file }}: {{ toJson $text }}
-  {{- end }}
+data: {{- include "claviger.signerFiles" $signer | nindent 2 }}
 {{- end }}
 ---
 # Without its state, the signer would give each node's name to another key.
@@ -49,6 +45,14 @@ spec:
     matchLabels: {{ $labels }}
   template:
     {{- include "claviger.pod" (dict "root" . "kind" "signer" "template" (include "claviger.signerPod" $object)) | nindent 4 }}
+{{- end }}
+
+{{/* The data of the signer's ConfigMap. Takes `signerServer`. */}}
+{{- define "claviger.signerFiles" -}}
+callers.yaml: {{ include "claviger.publicText" (list "signerServer.callers" .callers) }}
+{{- range $file, $text := .files }}
+{{ quote $file }}: {{ include "claviger.publicText" (list (printf "signerServer.files.%s" $file) $text) }}
+{{- end }}
 {{- end }}
 
 {{- define "claviger.signerPod" -}}

@@ -10,9 +10,7 @@ metadata:
   annotations: {claviger/topology-sha256: {{ sha256sum $values.topology | quote }}}
   {{- end }}
 spec:
-  {{- with $node.account.name }}
-  serviceAccountName: {{ quote . }}
-  {{- end }}
+  {{- include "claviger.podAccount" $node.account.name | nindent 2 }}
   automountServiceAccountToken: false
   enableServiceLinks: false
   terminationGracePeriodSeconds: 60

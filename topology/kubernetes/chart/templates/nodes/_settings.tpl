@@ -14,7 +14,10 @@ The entries of `nodes` as JSON, completed from the common values. Fails for a no
 {{- $taken = append $taken (toString $port) }}
 {{- end }}
 {{- $nodes := list }}
+{{- $names := list }}
 {{- range .Values.nodes }}
+{{- if has .name $names }}{{ fail (printf "nodes: %s is listed twice" .name) }}{{ end }}
+{{- $names = append $names .name }}
 {{- $node := deepCopy . }}
 {{- $context := dict "root" $ "node" $node }}
 {{- $name := printf "%s-%s" $.Release.Name .name }}
@@ -62,7 +65,7 @@ The entries of `nodes` as JSON, completed from the common values. Fails for a no
 {{- $_ := set $node "identity" $identity }}
 {{- $account := deepCopy ($node.seals.serviceAccount | default dict) }}
 {{- if eq $identity "enroll" }}
-{{- if regexMatch "^(upgrade|passphrases|job-.*)$" $node.name }}
+{{- if regexMatch "^(upgrade|departures|passphrases|job-.*)$" $node.name }}
 {{- fail (printf "node %s: %s is the account of a hook or a job; give the node another name" $node.name $node.fullName) }}
 {{- end }}
 {{- if not $account.name }}{{ $_ := set $account "create" true }}{{ end }}

@@ -3,5 +3,5 @@ apiVersion: v1
 kind: ConfigMap
 {{ include "claviger.metadata" (dict "root" $ "name" (printf "%s-topology" $.Release.Name)) }}
 data:
-  topology.yaml: {{ toJson . }}
+  topology.yaml: {{ include "claviger.publicText" (list "topology" .) }}
 {{- end }}
