@@ -106,7 +106,8 @@ def test_a_faulty_file_of_callers_fails_the_release_of_a_signer(chart):
     administrator = chart.administrator
     signer = {"enabled": True, "authoritySecret": "authority", "endpoints": administrator.endpoints}
     administrator.write("signer.yaml", json.dumps({"signerServer": signer}))
-    administrator.run("kubectl create namespace signer; kubectl -n signer create secret generic authority --from-file ca")
+    administrator.run("kubectl create namespace signer")
+    administrator.run("kubectl --namespace signer create secret generic authority --from-file ca")
     install = f"helm upgrade --install signer {CHART} --namespace signer --wait --values signer.yaml"
     install += " --set-file signerServer.callers=callers.yaml,signerServer.files."
 

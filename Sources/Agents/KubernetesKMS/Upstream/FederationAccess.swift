@@ -38,9 +38,9 @@ package final class FederationAccess: Sendable {
         self.closingDelay = closingDelay
         let directory = configuration.identity
         let others = configuration.trust.map { [$0] } ?? []
-        firstWatch = FileWatch("identity", at: { CertificateFolder(directory).filePaths + others }) {
-            Self.log(problem: $0.problem, about: directory, to: logger)
-        }
+        firstWatch = FileWatch(
+            "identity", at: { CertificateFolder(directory).filePaths + others },
+            report: { Self.log(problem: $0.problem, about: directory, to: logger) })
         upstream = try await Self.upstream(configuration, metrics: metrics)
     }
 
