@@ -157,7 +157,7 @@ class Hooks(unittest.TestCase):
         self.assertIn("need an identity", helm(nodes(1) | {"upgrade": ON}).stderr)
         self.assertIn("need an identity", helm(nodes(1) | {"upgrade": ENROLLED["upgrade"]}).stderr)
         self.assertIn("only one of", helm(ENROLLED | {"upgrade": ENROLLED["upgrade"] | HOOKS["upgrade"]}).stderr)
-        self.assertEqual({name for _, name in objects(HOOKS)}, {"claviger-departures"})
+        self.assertEqual({name for _, name in objects(HOOKS)}, {"claviger-departures", "claviger-has-hooks"})
 
 
 class Enrollment(unittest.TestCase):
@@ -188,7 +188,7 @@ class Enrollment(unittest.TestCase):
         secrets, claims = made["Role", "claviger-passphrases"]["rules"]
         self.assertEqual(secrets["verbs"], ["create"])
         self.assertEqual(claims["resourceNames"], ["data-claviger-eu-1-0", "data-claviger-eu-2-0"])
-        self.assertEqual([name for kind, name in made if kind == "Secret"], [])
+        self.assertEqual([name for (kind, name), item in made.items() if kind == "Secret" and "data" in item], [])
 
     def test_only_a_job_that_keeps_running_renews(self) -> None:
         made = objects(ENROLLED)
@@ -203,6 +203,8 @@ class Enrollment(unittest.TestCase):
         cases: list[tuple[dict[str, Any], str]] = [
             ({"signer": ""}, "needs `signer`"),
             ({"signer": "signer.example"}, "needs `signer`"),
+            ({"signer": "https://signer.example:7401"}, "needs `signer`"),
+            ({"seals": {"files": {"safe": PRIVATE_KEY}}}, "a private key"),
             ({"topology": PRIVATE_KEY}, "a private key"),
             ({"nodes": ENROLLED["nodes"] * 2}, "listed twice"),
             ({"enrollment": enrollment | {"trustDomain": ""}}, "trustDomain"),

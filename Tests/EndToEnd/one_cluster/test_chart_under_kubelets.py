@@ -85,6 +85,17 @@ def test_a_release_that_drops_working_nodes_is_refused(chart, count):
     assert node_runs(chart.cluster) == runs
 
 
+def test_an_upgrade_that_forgets_its_values_is_refused(chart):
+    runs = node_runs(chart.cluster)
+    upgrade = f"helm upgrade claviger {CHART} --set image.pullPolicy=Never"
+
+    printed = chart.administrator.play_step(Step("", f"{upgrade} # exits with 1\n"))
+
+    assert "add --values or --reuse-values" in printed
+    assert node_runs(chart.cluster) == runs
+    chart.administrator.run(f"{upgrade} --set upgrade.enabled=false --dry-run=server")
+
+
 def test_a_node_changes_from_enrollment_to_a_secret_and_back(chart):
     administrator, cluster = chart.administrator, chart.cluster
     administrator.run(f"""

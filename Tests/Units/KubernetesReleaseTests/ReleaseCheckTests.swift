@@ -47,6 +47,16 @@ struct ReleaseCheckTests {
         for (problem, words) in zip(problems, expected) { #expect(problem.contains(words)) }
     }
 
+    @Test(arguments: [["a"], ["a", "b"]], ["peerPort", "apiPort"])
+    func `only one node of a release may change a port`(nodes: [String], port: String) throws {
+        let text = Self.text.replacing("b.example", with: "b.example, listen: 0.0.0.0")
+        let former = try FederationTopology.parse(text, source: "former")
+        let changed = try FederationTopology.parse(
+            text.replacing("host:", with: "\(port): 7102, host:"), source: "new")
+        let check = ReleaseCheck(nodes: nodes, ports: .init(), enrolledNames: [])
+        #expect(check.problems(of: changed, replacing: former).count == nodes.count - 1)
+    }
+
     @Test(
         arguments: [
             (201, false, .created), (409, false, .kept), (409, true, .kept), (201, true, .lost), (403, false, nil),

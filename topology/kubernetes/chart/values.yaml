@@ -37,7 +37,8 @@ enrollment:
   authorities: ""
 # Hooks that check the topology and the seals before an upgrade, and then restart the nodes one at a time. Also `helm test`.
 upgrade:
-  enabled: false
+  # Off by default. Once it is true, an upgrade must say true or false.
+  # enabled: true
   # The hooks' identity, which needs only readCluster. Either a SPIFFE URI that `enrollment` gives the account
   # RELEASE-upgrade, or a Secret.
   name: ""

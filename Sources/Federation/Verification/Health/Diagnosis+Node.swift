@@ -3,8 +3,8 @@
 extension Diagnosis {
     static let askDoctor = "run 'claviger doctor', and keep this node's disk until the doctor names the next command"
     private static let readLog =
-        "if this persists, read the node's log: nodes/NODE/log in the directory of a local federation (.local), or "
-        + "'journalctl -u clavigerd' under systemd"
+        "if this persists, read the node's log: nodes/NODE/log in the directory of a local federation (.local), "
+        + "'journalctl -u clavigerd' under systemd, or 'kubectl logs' of its pod"
 
     /// Judges a node by its own facts. `now` is in milliseconds since 1970.
     package init(of node: NodeFacts, now: Int64) {

@@ -65,7 +65,7 @@ extension KubernetesCommand.Release {
     struct CheckSigner: ParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "check-signer",
-            abstract: "Checks that a signer could start with an authority and its callers.",
+            abstract: "Checks that a signer could start with these files.",
             discussion: "It calls no node and no cluster, and exits with 1 if it finds a problem.")
 
         @Option(name: .customLong("ca"), help: ArgumentHelp("The authority's directory.", valueName: "dir"))
@@ -74,7 +74,11 @@ extension KubernetesCommand.Release {
         @Option(help: ArgumentHelp("The new file of callers.", valueName: "file"))
         var callers: String
 
+        @Option(help: ArgumentHelp("A node that the signer is to ask. Can be repeated.", valueName: "host:port"))
+        var endpoint: [String] = []
+
         func run() throws {
+            for text in endpoint { _ = try ClientEndpoint(typed: text, in: "--endpoint") }
             try SignerServer.check(authority: authority, callers: callers)
             try Console.say("a signer can start with these files")
         }
@@ -122,7 +126,7 @@ extension KubernetesCommand.Release {
 
         @Option(
             help: ArgumentHelp(
-                "How long a pod may take to start, and the federation until it can spare a node.", valueName: "seconds"),
+                "How long a pod may take to start, and the federation to spare a node.", valueName: "seconds"),
             transform: DurationParser.seconds)
         var wait = 240
 

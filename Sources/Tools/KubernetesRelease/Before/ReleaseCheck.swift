@@ -66,6 +66,11 @@ package struct ReleaseCheck {
             problems += mismatchedPorts(of: node)
             if let former { problems += Self.changedIdentity(of: node, in: topology, since: former) }
         }
+        if let former, movesPorts(to: topology, from: former) {
+            problems.append(
+                "the topology changes the peer or API port of several nodes, whose Services would all change before "
+                    + "their pods: undo that, or accept an outage with --no-hooks, and then delete the pods")
+        }
         let known = topology.nodes.map { topology.identity(of: $0).uri }
         for name in enrolledNames where !known.contains(name) {
             problems.append(
@@ -86,10 +91,18 @@ package struct ReleaseCheck {
         }
     }
 
+    /// Helm changes all Services at once, so two such nodes are cut off together.
+    private func movesPorts(to topology: FederationTopology, from former: FederationTopology) -> Bool {
+        nodes.count { name in
+            guard let node = topology.node(named: name), let earlier = former.node(named: name) else { return false }
+            return node.portsOfPod != earlier.portsOfPod
+        } > 1
+    }
+
     private func mismatchedPorts(of node: FederationTopology.Node) -> [String] {
         let pairs: [(name: String, chart: UInt16?, topology: UInt16?)] = [
-            ("peer", ports.peer, node.listenPorts?.peer ?? node.peerPort),
-            ("api", ports.api, node.listenPorts?.api ?? node.apiPort),
+            ("peer", ports.peer, node.portsOfPod.peer),
+            ("api", ports.api, node.portsOfPod.api),
             ("metrics", ports.metrics, node.metricsPort),
             ("http", ports.http, node.httpPort),
         ]
@@ -118,5 +131,11 @@ package struct ReleaseCheck {
                 + "use its volume: undo that, or if the present topology is the wrong one, delete the ConfigMap "
                 + "RELEASE-topology first"
         ]
+    }
+}
+
+extension FederationTopology.Node {
+    fileprivate var portsOfPod: (peer: UInt16, api: UInt16) {
+        (listenPorts?.peer ?? peerPort, listenPorts?.api ?? apiPort)
     }
 }

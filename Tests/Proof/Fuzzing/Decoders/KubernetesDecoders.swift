@@ -94,7 +94,7 @@ enum KubernetesDecoders {
             guard NodeReport(metrics: text, isReady: true, reasons: text).standing != .empty else {
                 throw FuzzFinding("a node that is ready would restart without the doctor's leave")
             }
-            return .accepted
+            return NodeReport(metrics: text, isReady: false, reasons: text).standing == .empty ? .refused : .accepted
         })
 
     private static let kubeconfig = FuzzedDecoder(

@@ -2,7 +2,7 @@
 {{- define "claviger.enrolls" -}}
 {{- $enrollment := .Values.enrollment | default dict }}
 {{- if $enrollment.enabled }}
-{{- if not (regexMatch ".:[0-9]+$" (.Values.signer | default "")) }}
+{{- if not (regexMatch "^[^/ ]+:[0-9]+$" (.Values.signer | default "")) }}
 {{- fail "enrollment needs `signer`, the HOST:PORT of the signer" }}
 {{- end }}
 {{- if not $enrollment.trustDomain }}{{ fail "enrollment needs enrollment.trustDomain, as in the topology" }}{{ end }}

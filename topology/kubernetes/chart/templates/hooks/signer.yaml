@@ -15,7 +15,12 @@ data: {{- include "claviger.signerFiles" $signer | nindent 2 }}
 container:
   name: check
   command: [claviger, kubernetes, release, check-signer]
-  args: [--ca=/etc/claviger/authority, --callers=/etc/claviger/callers/callers.yaml]
+  args:
+    - --ca=/etc/claviger/authority
+    - --callers=/etc/claviger/callers/callers.yaml
+    {{- range .Values.signerServer.endpoints }}
+    - {{ printf "--endpoint=%s" . | quote }}
+    {{- end }}
   volumeMounts:
     - {name: authority, mountPath: /etc/claviger/authority, readOnly: true}
     - {name: callers, mountPath: /etc/claviger/callers, readOnly: true}
