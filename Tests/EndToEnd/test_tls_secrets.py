@@ -1,20 +1,21 @@
 """A Secret of the type kubernetes.io/tls is an identity, with the files that cert-manager writes."""
 
+from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
 from enrollment_site import assert_refused, make_authority, make_certificate
 
-from local_federation import Federation, wait_for
+from local_federation import Federation, Server, wait_for
+from local_federation.nodes import running_pid
 
-NAMES = {"ca.pem": "ca.crt", "cert.pem": "tls.crt", "key.pem": "tls.key"}
+NAMES = ("ca.crt", "tls.crt", "tls.key")
 
 
 def mount(folder: Path, files: dict[str, bytes]) -> None:
-    """Replaces an identity by links into `..data`, as a kubelet makes them."""
+    """Makes an identity of links into `..data`, as a kubelet makes them."""
     (folder / "..data").mkdir(parents=True)
-    for own, name in NAMES.items():
-        (folder / own).unlink(missing_ok=True)
+    for name in NAMES:
         (folder / "..data" / name).write_bytes(files[name])
         (folder / name).symlink_to(f"..data/{name}")
 
@@ -35,21 +36,29 @@ def issue(site: Federation, name: str, uri: str) -> dict[str, bytes]:
 
 
 @pytest.fixture(scope="module")
-def site(module_federation) -> Federation:
+def site(module_federation) -> Iterator[Federation]:
     """The node eu-west runs with a Secret, and the operator has one in `secret`."""
     site = module_federation
     make_authority(site, "root")
     make_certificate(site, "issuing", "root", "/CN=issuing", "basicConstraints=critical,CA:TRUE")
     nodes = list(site.states())
-    site.kill(*nodes)
+    # `local start` issues the nodes' identities itself, so the test starts the node that has a Secret.
+    pid = running_pid(site.directory / "nodes/eu-west")
+    command = Path(f"/proc/{pid}/cmdline").read_text().removesuffix("\0").split("\0")
+    command[command.index("--identity") + 1] = str(site.folder / "node-secret")
+    server = Server(command, log=site.folder / "eu-west.log", environment=site.programs.environment())
+    site.kill("eu-west")
     for node in nodes:
         site.claviger("ca", "trust", f"--identity=.local/nodes/{node}/identity", "--add=root.crt")
     node = issue(site, "node", "spiffe://claviger.local/region/eu-west/node/eu-west")
-    mount(site.directory / "nodes/eu-west/identity", node)
+    mount(site.folder / "node-secret", node)
     mount(site.folder / "secret", issue(site, "operator", site.operator))
     site.claviger("ca", "trust", "--identity=.local/identities/admin", "--add=root.crt")
-    site.start(*nodes)
-    return site
+    try:
+        server.start(is_ready=lambda: "node started" in server.log.read_text())
+        yield site
+    finally:
+        server.kill()
 
 
 def test_a_node_and_a_command_use_a_secret(site):
@@ -58,13 +67,11 @@ def test_a_node_and_a_command_use_a_secret(site):
 
     wait_for("all nodes answer", lambda: site.claviger(*status, check=False).code == 0)
 
-    assert (site.directory / "nodes/eu-west/identity/tls.crt").exists()
-    assert not (site.directory / "nodes/eu-west/identity/cert.pem").exists()
     assert len(site.json("ca", "trust", "--identity=secret")) == 2
 
 
 def test_the_doctor_fails_while_a_node_would_not_start_with_its_secret(site):
-    key = site.directory / "nodes/eu-west/identity/..data/tls.key"
+    key = site.folder / "node-secret/..data/tls.key"
     good = key.read_bytes()
 
     def doctor_says() -> bool:
@@ -95,4 +102,4 @@ def test_no_command_changes_a_secret(site, line):
     line = line.replace("OPERATOR", site.operator).replace("SIGNER", f"127.0.0.1:{site.ports.reserve()}")
 
     assert_refused(site.claviger(*line.split(), check=False), "only their issuer changes")
-    assert {path.name for path in (site.folder / "secret").iterdir()} == {"..data", *NAMES.values()}
+    assert {path.name for path in (site.folder / "secret").iterdir()} == {"..data", *NAMES}
