@@ -240,9 +240,9 @@ class Stage:
         return [program, "--config", str(file)]
 
     def _await_record(self, process: Process) -> None:
-        key = f"{self.TENANT}/{secrets.token_hex(4)}"
-        self.federation.claviger("key", "create", key)
-        process.wait_until("the new record is printed", lambda: key in process.output())
+        name = secrets.token_hex(8)
+        self.federation.claviger("key", "create", f"{self.TENANT}/{name}")
+        process.wait_until("the new record is printed", lambda: name in process.output())
 
     def plugin(self, volume: Volume) -> Launch:
         from plugin_probes import get, metric
