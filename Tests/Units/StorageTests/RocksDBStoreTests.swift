@@ -42,6 +42,19 @@ struct RocksDBStoreTests {
         store.close()
     }
 
+    @Test("A refused opening closes no descriptor twice, which could end a file of another thread")
+    func refusalClosesOnce() throws {
+        let directory = try TemporaryFolder()
+        let store = try RocksDBStore(path: directory.path + "/live")
+        defer { store.close() }
+        errno = 0
+        let second = try? RocksDBStore(path: directory.path + "/live")
+        let lastFailure = errno
+        #expect(second == nil)
+        // A second close would have been the last call to fail, with EBADF.
+        #expect(lastFailure == EWOULDBLOCK)
+    }
+
     @Test("A store that only RocksDB's own lock guards is in use as well")
     func lockedByRocksDB() async throws {
         let directory = try TemporaryFolder()

@@ -9,13 +9,15 @@ final class StoreLock: Sendable {
 
     /// Throws `cannotOpen` for a folder that somebody has, or that cannot be read.
     init(folder: String, of files: String) throws(StorageError) {
-        descriptor = open(folder, O_RDONLY | O_DIRECTORY | O_CLOEXEC)
+        let descriptor = open(folder, O_RDONLY | O_DIRECTORY | O_CLOEXEC)
         guard descriptor >= 0 else { throw .cannotOpen(path: files, reason: String(cString: strerror(errno))) }
         // Some file systems lock no folders. RocksDB's lock has to do there.
         guard flock(descriptor, LOCK_EX | LOCK_NB) == 0 || errno != EWOULDBLOCK else {
             close(descriptor)
             throw .cannotOpen(path: files, reason: Self.isTaken)
         }
+        // It is stored last. An error after that runs `deinit`, which would close the number a second time.
+        self.descriptor = descriptor
     }
 
     deinit {
