@@ -13,7 +13,12 @@ package struct CertificateRequest: Sendable {
 
     /// Reads a PEM text, which may ask for no other URI than that of `identity`. `source` names it in errors.
     package init(pem: String, for identity: SPIFFEID, source: String) throws(LocatedError) {
-        let requests = try? CertificateFile.documents(in: pem).map { try CertificateSigningRequest(pemDocument: $0) }
+        let requests = try? CertificateFile.documents(in: pem).map { document in
+            // keytool and certreq write the older label (RFC 7468, section 7).
+            document.discriminator == "NEW CERTIFICATE REQUEST"
+                ? try CertificateSigningRequest(derEncoded: document.derBytes)
+                : try CertificateSigningRequest(pemDocument: document)
+        }
         guard let request = requests?.first, requests?.count == 1 else {
             throw LocatedError(source, PEMText(pem).explaining("this is not a certificate request in PEM"))
         }

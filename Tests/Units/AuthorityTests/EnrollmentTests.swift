@@ -78,6 +78,9 @@ import X509
         try openssl.write(text, to: "ours.csr")
         #expect(try openssl.run(["req", "-in", "ours.csr", "-verify", "-text"]).contains("URI:\(node)"))
         _ = try CertificateRequest(pem: openssl.read("issuing.csr"), for: node, source: "")
+        let withOlderLabel = try openssl.run(["req", "-in", "ours.csr", "-newhdr"])
+        try #require(withOlderLabel.contains("BEGIN NEW CERTIFICATE REQUEST"))
+        _ = try CertificateRequest(pem: withOlderLabel, for: node, source: "")
         var bytes = try #require(Data(base64Encoded: text.split(separator: "\n").dropFirst().dropLast().joined()))
         bytes[bytes.count - 1] ^= 1
         try bytes.write(to: URL(fileURLWithPath: "\(openssl.directory)/changed.der"))
