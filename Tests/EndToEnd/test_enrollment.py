@@ -42,6 +42,15 @@ def test_a_token_gets_no_name_of_another(signer, tmp_path, cluster, account, pat
     assert not (tmp_path / "cert.pem").exists()
 
 
+def test_a_signer_of_another_authority_is_refused_with_the_name_of_the_file(signer, tmp_path):
+    signer.site.claviger("ca", "init", f"--dir={tmp_path}/other", "--trust-domain=claviger.local")
+    wrong = tmp_path / "other/ca.pem"
+
+    result = signer.enroll("workload/aws/till", tmp_path / "till", f"--ca={wrong}", *signer.token())
+
+    assert_refused(result, f"not issued by an authority in {wrong}")
+
+
 def test_a_machine_enrolls_and_a_worker_does_not(signer, tmp_path):
     make_authority(signer.site, "kubernetes")
     make_certificate(signer.site, "worker", "kubernetes", "/O=system:nodes/CN=system:node:worker")

@@ -80,6 +80,6 @@ extension SignerClient {
         {
             believed = believed.adding(Self.signers(in: trusted, believedBy: leaf))
         }
-        return try TLSCredentials(anonymousTrusting: Array(believed.pem().utf8))
+        return try TLSCredentials(anonymousTrusting: Array(believed.pem().utf8), from: authorityFile)
     }
 }

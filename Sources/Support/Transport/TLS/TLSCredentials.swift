@@ -80,9 +80,10 @@ package struct TLSCredentials: Sendable {
         }
     }
 
-    /// Makes credentials for a client that has no certificate yet.
-    package init(anonymousTrusting caPEM: [UInt8]) throws(TransportError) {
+    /// Makes credentials for a client that has no certificate yet. Errors name `source` as where its trust comes from.
+    package init(anonymousTrusting caPEM: [UInt8], from source: String? = nil) throws(TransportError) {
         chain = []
+        trustSource = source
         do {
             trustRoots = try NIOSSLCertificate.all(inPEM: caPEM)
         } catch {
