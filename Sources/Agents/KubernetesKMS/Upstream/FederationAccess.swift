@@ -80,12 +80,9 @@ package final class FederationAccess: Sendable {
             var reminder = CertificateReminder()
             remind(by: &reminder)
             await FileLooks.run(every: lookInterval) { isAsked in
-                let known = watch.problem
+                if isAsked { watch.forgetRefusal() }
                 if let former = await takeChange(noticedBy: &watch) {
                     closings.addTask { await self.closeLater(former) }
-                }
-                if isAsked, known != nil, known == watch.problem {
-                    Self.log(problem: known, about: configuration.identity, to: logger)
                 }
                 metrics.identityRefused.set(watch.problem == nil ? 0 : 1)
                 remind(by: &reminder)

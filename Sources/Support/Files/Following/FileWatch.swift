@@ -63,5 +63,5 @@ package struct FileWatch: Sendable {
     }
 
     /// Has the next refusal reported, even if it was before.
-    mutating func forgetRefusal() { refusal = nil }
+    package mutating func forgetRefusal() { refusal = nil }
 }
