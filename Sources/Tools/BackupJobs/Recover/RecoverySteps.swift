@@ -65,7 +65,9 @@ struct RecoverySteps {
                 // The plan has no redo while an export is of a stranger.
                 let opening = PlacementOpening(client, name, evidence, trustsStrangers: true)
                 let outcome = try await opening.run(awaitingSources: true)
-                return StepResult(details: evidence.files.isEmpty ? "" : outcome.text)
+                // Other steps of the plan repeat revocations too, so a count of none would mislead.
+                let text = outcome.revoked.isEmpty ? outcome.textOfChanges : outcome.text
+                return StepResult(details: evidence.files.isEmpty ? "" : text)
             case .repeatWrites(let name):
                 let history = KnownHistory(try await client.history(of: name))
                 let writes = try collector.evidence(of: name).lostWrites(

@@ -20,9 +20,9 @@ package struct PlacementOpening {
         /// The lost writes that may have taken access away, and that only a person can make again.
         package var warnings: [String] = []
 
-        package var text: String {
-            "repeated \(repeated.counted("change")) in the placement, and \(revoked.count.counted("revocation"))"
-        }
+        var textOfChanges: String { "repeated \(repeated.counted("change")) in the placement" }
+
+        package var text: String { "\(textOfChanges), and \(revoked.count.counted("revocation"))" }
     }
 
     private let client: FailoverClient
