@@ -153,11 +153,28 @@ class Hooks(unittest.TestCase):
         self.assertIn(name, arguments(made["Job", "claviger-upgrade"]))
         self.assertIn(name, made["Pod", "claviger-test"]["spec"]["initContainers"][0]["args"])
 
+    def test_the_departures_need_nothing_that_a_first_install_lacks(self) -> None:
+        for values in (ENROLLED, nodes(1) | HOOKS):
+            volumes = pod(render("Job", values)["claviger-departures"])["volumes"]
+            sources = [volume[kind] for volume in volumes for kind in volume.keys() - {"name", "emptyDir"}]
+            self.assertEqual({source.get("optional") for source in sources}, {True})
+
+    def test_the_departures_get_a_token_only_of_the_hooks_and_only_to_enroll(self) -> None:
+        _, token = render("Role", ENROLLED)["claviger-departures"]["rules"]
+        self.assertEqual(token["resourceNames"], ["claviger-upgrade"])
+        [rule] = render("Role", nodes(1) | HOOKS)["claviger-departures"]["rules"]
+        self.assertEqual((rule["resources"], rule["verbs"]), (["statefulsets"], ["list"]))
+
     def test_they_need_one_identity_and_nodes(self) -> None:
         self.assertIn("need an identity", helm(nodes(1) | {"upgrade": ON}).stderr)
         self.assertIn("need an identity", helm(nodes(1) | {"upgrade": ENROLLED["upgrade"]}).stderr)
         self.assertIn("only one of", helm(ENROLLED | {"upgrade": ENROLLED["upgrade"] | HOOKS["upgrade"]}).stderr)
         self.assertEqual({name for _, name in objects(HOOKS)}, {"claviger-departures", "claviger-has-hooks"})
+
+
+class Names(unittest.TestCase):
+    def test_a_release_whose_name_fits_no_service_is_refused(self) -> None:
+        self.assertIn("keys.eu-n0 cannot name a Service", helm(nodes(1), release="keys.eu").stderr)
 
 
 class Enrollment(unittest.TestCase):
@@ -203,6 +220,7 @@ class Enrollment(unittest.TestCase):
         cases: list[tuple[dict[str, Any], str]] = [
             ({"signer": ""}, "needs `signer`"),
             ({"signer": "signer.example"}, "needs `signer`"),
+            ({"signer": "signer.example:99999"}, "needs `signer`"),
             ({"signer": "https://signer.example:7401"}, "needs `signer`"),
             ({"seals": {"files": {"safe": PRIVATE_KEY}}}, "a private key"),
             ({"topology": PRIVATE_KEY}, "a private key"),

@@ -19,6 +19,7 @@ from local_federation.signals import interrupt_on_signals
 
 if TYPE_CHECKING:
     from cluster_administrator import Administrator
+    from installed_chart import InstalledChart
     from kmip_site import KMIPSite
     from page_reader import Reader
     from partner_site import PartnerSite
@@ -293,6 +294,20 @@ def new_administrator(programs) -> Iterator[Callable[..., Administrator]]:
 
     with ExitStack() as cleanup:
         yield provide_clusters
+
+
+@pytest.fixture(scope="module")
+def installed(new_administrator) -> InstalledChart:
+    from installed_chart import PLAN, InstalledChart
+
+    return InstalledChart(new_administrator(PLAN))
+
+
+@pytest.fixture
+def chart(installed) -> InstalledChart:
+    """The module's release of three nodes, once all of them serve."""
+    installed.wait_until_ready()
+    return installed
 
 
 @pytest.fixture(scope="session")

@@ -21,6 +21,9 @@ package struct HelmRelease: Sendable {
 
     var topologyName: String { "\(name)-topology" }
 
+    /// The service account that the signer knows the hooks by.
+    var hookAccountName: String { "\(name)-upgrade" }
+
     /// The path of a collection, an object or a subresource in the release's namespace.
     func path(_ segments: String..., in group: String = "/api/v1") -> String {
         group + (["namespaces", namespace] + segments).map { "/" + APIRequest.escaped($0) }.joined()

@@ -5,24 +5,13 @@ import json
 import pytest
 from cluster_administrator import CHART, DOMAIN, condition, create, is_ready, node_pods, node_runs, pods
 from cluster_callers import Gateway
-from installed_chart import HOSTS, KEY, PLAN, REGIONS, TOPOLOGY, InstalledChart
+from installed_chart import HOSTS, KEY, REGIONS, TOPOLOGY
 from page_blocks import Step
 
 from local_clusters import BUSYBOX
 from local_federation import wait_for
 
 ENDED_BY_SIGTERM = 143
-
-
-@pytest.fixture(scope="module")
-def installed(new_administrator) -> InstalledChart:
-    return InstalledChart(new_administrator(PLAN))
-
-
-@pytest.fixture
-def chart(installed) -> InstalledChart:
-    installed.wait_until_ready()
-    return installed
 
 
 def test_a_drain_spares_the_quorum_while_a_node_is_cut_off(chart):
@@ -81,8 +70,46 @@ def test_a_release_that_drops_working_nodes_is_refused(chart, count):
             del values["nodes"][count:]
         printed = chart.upgrade(exit_code=1)
 
-    assert "eu-2, eu-3, which the federation still uses" in printed, printed
+    assert "eu-2, eu-3, which the federation still has" in printed, printed
     assert node_runs(chart.cluster) == runs
+
+
+def test_a_release_that_drops_a_member_without_a_pod_is_refused(chart):
+    chart.cluster.kubectl("scale", "statefulset", "claviger-eu-3", "--replicas=0")
+    try:
+        wait_for("eu-3 has no pod", lambda: "eu-3" not in node_pods(chart.cluster))
+        with chart.restoring("values.yaml"):
+            with chart.values() as values:
+                del values["nodes"][2]
+            printed = chart.upgrade(exit_code=1)
+    finally:
+        chart.cluster.kubectl("scale", "statefulset", "claviger-eu-3", "--replicas=1")
+
+    assert "lacks eu-3, which the federation still has" in printed, printed
+
+
+def test_a_node_that_is_no_member_may_leave_if_the_federation_confirms_it(chart):
+    administrator, cluster = chart.administrator, chart.cluster
+    # A failed addition leaves such a StatefulSet behind.
+    leftover = cluster.json("get", "statefulset", "claviger-eu-3")
+    labels = leftover["metadata"]["labels"] | {"claviger/node": "eu-4"}
+    leftover["metadata"] = {"name": "claviger-eu-4", "labels": labels}
+    leftover["spec"]["replicas"] = 0
+    leftover["spec"]["selector"]["matchLabels"]["claviger/node"] = "eu-4"
+    leftover["spec"]["template"]["metadata"]["labels"]["claviger/node"] = "eu-4"
+    administrator.write("leftover.json", json.dumps(leftover))
+    administrator.run("kubectl create --filename leftover.json")
+    try:
+        confirmed = chart.upgrade()
+        with chart.restoring("values.yaml"):
+            with chart.values() as values:
+                values["upgrade"]["name"] = f"{DOMAIN}/workload/unknown"
+            unconfirmed = chart.upgrade(exit_code=1)
+    finally:
+        cluster.kubectl("delete", "statefulset", "claviger-eu-4")
+
+    assert "drops no member" in confirmed
+    assert "cannot be asked" in unconfirmed and "kubectl delete statefulset claviger-eu-4" in unconfirmed, unconfirmed
 
 
 def test_an_upgrade_that_forgets_its_values_is_refused(chart):

@@ -2,24 +2,13 @@
 
 import pytest
 from cluster_administrator import node_runs
-from installed_chart import HOSTS, KEY, PLAN, InstalledChart, commands_of
+from installed_chart import HOSTS, KEY, commands_of
 from page_blocks import Step, snippets
 
 from local_clusters.cluster import BOOT_SECONDS
 from local_federation import wait_for
 
 GUIDE = "kubernetes-volumes.md"
-
-
-@pytest.fixture(scope="module")
-def installed(new_administrator) -> InstalledChart:
-    return InstalledChart(new_administrator(PLAN))
-
-
-@pytest.fixture
-def chart(installed) -> InstalledChart:
-    installed.wait_until_ready()
-    return installed
 
 
 def log_of(chart, node, container):

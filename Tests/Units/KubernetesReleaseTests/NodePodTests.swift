@@ -46,6 +46,14 @@ struct NodePodTests {
             """#, .failed("container node: ImagePullBackOff: x")
         ),
         (
+            #"""
+            "containerStatuses": [
+                {"name": "node", "restartCount": 2, \#(backingOff), "lastState": {"terminated": {"exitCode": 0}}}]
+            """#,
+            .starting(
+                "it ends at each start, as a removed node does: read its log, and take such a node out of `nodes`")
+        ),
+        (
             #""conditions": [{"type": "PodScheduled", "status": "False", "message": "0/3 nodes"}]"#,
             .starting("its pod cannot be scheduled: 0/3 nodes")
         ),

@@ -86,14 +86,33 @@ extension KubernetesCommand.Release {
 
     struct Departures: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            commandName: "departures", abstract: "Checks that a release keeps every node whose pod is ready.",
-            discussion: "It exits with 1 if the release has a ready pod of a node that no --node names.")
+            commandName: "departures", abstract: "Checks that a release keeps every member of the federation.",
+            discussion: "It asks the federation only if the release has a node that no --node names. It exits with 1 "
+                + "if that node is a member, or if the federation does not answer.")
 
         @OptionGroup var options: ReleaseOptions
+        @OptionGroup var federation: HookFederationOptions
+
+        @Option(
+            help: ArgumentHelp(
+                "With --signer: first gets a token of RELEASE-upgrade into --token-file.", valueName: "audience"))
+        var requestToken: String?
+
+        func validate() throws {
+            guard requestToken == nil || federation.signer != nil else {
+                throw ValidationError("--request-token is valid only with --signer")
+            }
+        }
 
         func run() async throws {
-            try await KubernetesRelease.Departures(from: options.nodes, access: options.access()).check()
-            try Console.say("the release drops no node that works")
+            let access = try options.access()
+            try await KubernetesRelease.Departures(from: options.nodes, access: access).check {
+                try federation.doctor { tokenFile in
+                    guard let requestToken else { return }
+                    try await AccountToken(of: options.nodes, access: access).write(for: requestToken, to: tokenFile)
+                }
+            }
+            try Console.say("the release drops no member of the federation")
         }
     }
 
@@ -118,11 +137,8 @@ extension KubernetesCommand.Release {
                 + "exits with 1 and the cause if a pod does not start. It is safe to interrupt and to repeat."
         )
 
-        @OptionGroup var global: GlobalOptions
         @OptionGroup var options: ReleaseOptions
-
-        @Option(help: ArgumentHelp("A topology file, which provides further endpoints.", valueName: "file"))
-        var topology: String?
+        @OptionGroup var federation: HookFederationOptions
 
         @Option(
             help: ArgumentHelp(
@@ -139,59 +155,70 @@ extension KubernetesCommand.Release {
         @Flag(help: "Also restarts a node without which a group never has a majority.")
         var allowOutage = false
 
-        @Option(
-            help: ArgumentHelp("A signer at which to enroll when the identity is needed.", valueName: "host:port"),
-            transform: HostPort.init(option:))
-        var signer: HostPort?
-
-        @Option(name: .customLong("ca"), help: ArgumentHelp("With --signer: its authorities.", valueName: "file"))
-        var authorities: String?
-
-        @Option(
-            help: ArgumentHelp("With --signer: the name to ask for.", valueName: "uri"), transform: { try SPIFFEID($0) }
-        )
-        var name: SPIFFEID?
-
-        @Option(help: ArgumentHelp("With --signer: the token of the pod's service account.", valueName: "file"))
-        var tokenFile: String?
-
         func validate() throws {
             guard (1...86_400).contains(wait) else {
                 throw ValidationError("--wait: \(wait) is not in the range 1 to 86400")
             }
-            guard [authorities, name?.uri, tokenFile].allSatisfy({ ($0 == nil) == (signer == nil) }) else {
-                throw ValidationError("--signer, --ca, --name and --token-file are valid only together")
-            }
-            guard global.trust == nil else {
-                throw ValidationError(
-                    "--trust is not supported here, because a partner cannot ask for the nodes' health")
-            }
         }
 
         func run() async throws {
-            let identity = try global.identityDirectory()
-            var endpoints = try global.endpoint.map { try ClientEndpoint(typed: $0, in: "--endpoint") }
-            if endpoints.isEmpty { endpoints = try EnvironmentVariable.endpoints() }
-            guard !endpoints.isEmpty || topology != nil else {
-                throw ValidationError("specify --endpoint or --topology")
-            }
             var rules = Rollout.Rules(patience: .seconds(wait))
             rules.allowsOutage = allowOutage
             rules.ignoresBudget = ignoreBudget
-            let doctor = try ReleaseDoctor(
-                identity: identity, endpoints: endpoints, topologyPath: topology, enroll: enrollment(into: identity))
+            let doctor = try federation.doctor()
             var restart = try RollingRestart(
                 of: options.nodes, rules: rules, followsConfigMap: followConfigMap, access: options.access(),
                 doctor: doctor)
             try await restart.run { try Console.say($0) }
         }
+    }
+}
 
-        private func enrollment(into identity: IdentityDirectory) throws -> (() async throws -> Void)? {
-            guard let signer, let authorities, let name, let tokenFile else { return nil }
-            let enrollment = try IdentityEnrollment(
-                of: name, into: identity, signer: signer, authorityFile: authorities,
-                credential: .token(file: tokenFile))
-            return { _ = try await enrollment.run(waiting: .zero) { _ in } }
+/// How a hook reaches the federation, and gets its identity.
+struct HookFederationOptions: ParsableArguments {
+    @OptionGroup var global: GlobalOptions
+
+    @Option(help: ArgumentHelp("A topology file, which provides further endpoints.", valueName: "file"))
+    var topology: String?
+
+    @Option(
+        help: ArgumentHelp("A signer at which to enroll when the identity is needed.", valueName: "host:port"),
+        transform: HostPort.init(option:))
+    var signer: HostPort?
+
+    @Option(name: .customLong("ca"), help: ArgumentHelp("With --signer: its authorities.", valueName: "file"))
+    var authorities: String?
+
+    @Option(
+        help: ArgumentHelp("With --signer: the name to ask for.", valueName: "uri"), transform: { try SPIFFEID($0) })
+    var name: SPIFFEID?
+
+    @Option(help: ArgumentHelp("With --signer: the token of the hooks' service account.", valueName: "file"))
+    var tokenFile: String?
+
+    func validate() throws {
+        guard [authorities, name?.uri, tokenFile].allSatisfy({ ($0 == nil) == (signer == nil) }) else {
+            throw ValidationError("--signer, --ca, --name and --token-file are valid only together")
+        }
+        guard global.trust == nil else {
+            throw ValidationError("--trust is not supported here, because a partner cannot ask for the nodes' health")
+        }
+    }
+
+    /// - Parameter provideToken: is called with the token's file before each enrollment.
+    func doctor(provideToken: @escaping (String) async throws -> Void = { _ in }) throws -> ReleaseDoctor {
+        let identity = try global.identityDirectory()
+        var endpoints = try global.endpoint.map { try ClientEndpoint(typed: $0, in: "--endpoint") }
+        if endpoints.isEmpty { endpoints = try EnvironmentVariable.endpoints() }
+        guard !endpoints.isEmpty || topology != nil else { throw ValidationError("specify --endpoint or --topology") }
+        guard let signer, let authorities, let name, let tokenFile else {
+            return try ReleaseDoctor(identity: identity, endpoints: endpoints, topologyPath: topology, enroll: nil)
+        }
+        let enrollment = try IdentityEnrollment(
+            of: name, into: identity, signer: signer, authorityFile: authorities, credential: .token(file: tokenFile))
+        return try ReleaseDoctor(identity: identity, endpoints: endpoints, topologyPath: topology) {
+            try await provideToken(tokenFile)
+            _ = try await enrollment.run(waiting: .zero) { _ in }
         }
     }
 }

@@ -39,12 +39,10 @@ extension NodePod {
         let isAfterTopology = metadata["creationTimestamp"]?.text ?? "" > topology.flatMap(Self.lastChange) ?? ""
         let hasRevision = metadata["labels"]?["controller-revision-hash"]?.text == revision
         isCurrent = hasRevision && (topology == nil || isAfterTopology)
-        isReady = Self.isReady(pod)
+        isReady = Self.condition("Ready", of: pod)?["status"]?.text == "True"
         metricsAddress = Self.metricsAddress(of: pod)
         report.complaint = Self.containers(of: pod).compactMap(Self.trouble).joined(separator: "; ")
     }
-
-    static func isReady(_ pod: JSON) -> Bool { condition("Ready", of: pod)?["status"]?.text == "True" }
 
     private static func state(of pod: JSON) -> State {
         let containers = containers(of: pod)
@@ -58,7 +56,7 @@ extension NodePod {
             return .starting("its pod cannot be scheduled: \(Excerpt.of(words, atMost: 600))")
         }
         let name = pod["metadata"]?["name"]?.text ?? ""
-        let cause = containers.lazy.compactMap(trouble).first
+        let cause = containers.lazy.compactMap(trouble).first ?? own.flatMap(cleanEnd)
         return .starting(cause ?? "its pod is starting; 'kubectl describe pod \(name)' says what it waits for")
     }
 
@@ -80,6 +78,12 @@ extension NodePod {
         let end = "container \(name) ended with \(run["exitCode"]?.whole ?? 0) (\(run["reason"]?.text ?? "Error"))"
         let lastLines = (run["message"]?.text ?? "").split(separator: "\n").suffix(3)
         return ([end] + lastLines.map { Excerpt.of(String($0), atMost: 600) }).joined(separator: ": ")
+    }
+
+    /// A node that was removed ends without an error at each start, so the kubelet keeps none of its words.
+    private static func cleanEnd(of container: JSON) -> String? {
+        guard container["state"]?["waiting"]?["reason"]?.text == "CrashLoopBackOff" else { return nil }
+        return "it ends at each start, as a removed node does: read its log, and take such a node out of `nodes`"
     }
 
     /// The last run of a container, unless that has succeeded.

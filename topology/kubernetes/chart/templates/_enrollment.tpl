@@ -2,8 +2,9 @@
 {{- define "claviger.enrolls" -}}
 {{- $enrollment := .Values.enrollment | default dict }}
 {{- if $enrollment.enabled }}
-{{- if not (regexMatch "^[^/ ]+:[0-9]+$" (.Values.signer | default "")) }}
-{{- fail "enrollment needs `signer`, the HOST:PORT of the signer" }}
+{{- $port := regexFind "[0-9]+$" (.Values.signer | default "") | atoi }}
+{{- if not (and (regexMatch "^[^/ ]+:[0-9]+$" (.Values.signer | default "")) (le 1 $port) (le $port 65535)) }}
+{{- fail "enrollment needs `signer`, the HOST:PORT of the signer, with a port from 1 to 65535" }}
 {{- end }}
 {{- if not $enrollment.trustDomain }}{{ fail "enrollment needs enrollment.trustDomain, as in the topology" }}{{ end }}
 {{- if not (contains "-----BEGIN CERTIFICATE-----" ($enrollment.authorities | default "")) }}
@@ -46,6 +47,10 @@ A container that enrolls. Takes what the arguments take, the `mount` of the volu
     - {name: enrollment, mountPath: /etc/claviger/enrollment, readOnly: true}
 {{- end }}
 
+{{- define "claviger.signerAudience" -}}
+{{ .Values.enrollment.audience | default "claviger-signer" }}
+{{- end }}
+
 {{/* The signer's authorities, and a token that only the signer accepts. */}}
 {{- define "claviger.enrollmentVolume" -}}
 - name: enrollment
@@ -55,6 +60,6 @@ A container that enrolls. Takes what the arguments take, the `mount` of the volu
       - configMap: {name: {{ .Release.Name }}-authorities}
       - serviceAccountToken:
           path: token
-          audience: {{ .Values.enrollment.audience | default "claviger-signer" | quote }}
+          audience: {{ include "claviger.signerAudience" . | quote }}
           expirationSeconds: 600
 {{- end }}

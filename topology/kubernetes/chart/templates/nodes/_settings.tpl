@@ -22,6 +22,9 @@ The entries of `nodes` as JSON, completed from the common values. Fails for a no
 {{- $context := dict "root" $ "node" $node }}
 {{- $name := printf "%s-%s" $.Release.Name .name }}
 {{- if gt (len $name) 52 }}{{ fail (printf "%s: a StatefulSet's name has 52 characters at most" $name) }}{{ end }}
+{{- if not (regexMatch "^[a-z0-9]([-a-z0-9]*[a-z0-9])?$" $name) }}
+{{- fail (printf "%s cannot name a Service: use only a to z, digits and dashes in the names of the release and the node" $name) }}
+{{- end }}
 {{- $_ := set $node "fullName" $name }}
 {{- $_ := set $node "labels" (printf "{%s, claviger/node: %q}" (include "claviger.nodeLabels" $) .name) }}
 {{- include "claviger.completeSeals" $context }}
