@@ -1,4 +1,5 @@
 import Files
+import HTTPClient
 package import KubernetesAPI
 import StrictJSON
 
