@@ -1,6 +1,5 @@
 """The procedures of docs/guides/kubernetes-volumes.md, in one real cluster. Each test leaves three nodes that serve."""
 
-import pytest
 from cluster_administrator import node_runs
 from installed_chart import HOSTS, KEY, commands_of
 from page_blocks import Step, snippets
