@@ -74,8 +74,7 @@ def test_a_fenced_node_of_0_3_is_upgraded_before_it_gives_its_keys_up(old_scene)
 @pytest.mark.parametrize("is_upgraded", [False, True], ids=["at the level of 0.3", "at today's level"])
 def test_the_stored_backup_of_a_release_is_restored(new_federation, programs, version, is_upgraded):
     federation = new_federation()
-    (archive,) = (ROOT / "Tests/Fixtures/released" / FOLDERS[version]).iterdir()
-    with tarfile.open(archive) as stored:
+    with tarfile.open(ROOT / "Tests/Fixtures/released" / FOLDERS[version] / "stored.tar.xz") as stored:
         stored.extractall(federation.folder)
     fixture = federation.folder / "fixture"
     shutil.copytree(fixture / "fed/ca", federation.directory / "ca")
