@@ -239,9 +239,12 @@ def test_no_call_fails_while_the_authority_is_replaced_and_every_pod_restarts_in
 def test_a_blank_control_plane_machine_serves_without_a_person(four):
     four.secrets.store_and_read()
 
+    discarded = four.shop.control_plane.name
     four.shop.replace_control_plane()
 
     four.wait_until_secrets_are_readable()
+    # A cloud's controller does this. Otherwise the machine counts as ready for a while, and gets pods.
+    four.shop.kubectl("delete", "node", discarded)
     four.shop.wait_until_ready()
     four.secrets.store_and_read()
     assert four.plugin_name() == f"{DOMAIN}/{PLUGINS}/{four.shop.control_plane.name}"
