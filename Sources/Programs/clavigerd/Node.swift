@@ -195,9 +195,15 @@ final class Node: Sendable {
 extension TLSCredentials {
     /// As the server shows it.
     init(_ material: IdentityMaterial, _ admission: any ConnectionAdmission) throws(TransportError) {
-        try self.init(
-            caPEM: Array(material.authorities.utf8), certificatePEM: Array(material.certificates.utf8),
-            keyPEM: Array(material.privateKey.utf8))
+        do {
+            try self.init(
+                caPEM: Array(material.authorities.utf8), certificatePEM: Array(material.certificates.utf8),
+                keyPEM: Array(material.privateKey.utf8))
+        } catch {
+            // Only the reader of files can say which one is damaged, and where.
+            _ = try TLSCredentials(directory: material.directory.path)
+            throw error
+        }
         directory = material.directory.path
         self.admission = admission
     }

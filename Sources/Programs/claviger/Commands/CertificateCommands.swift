@@ -8,6 +8,7 @@ import Files
 import Identity
 import ProgramSupport
 import Topology
+import Transport
 
 /// The commands of `claviger ca` that change the files of an identity without moving its key.
 extension AuthorityCommand {
@@ -165,6 +166,7 @@ extension AuthorityCommand {
             let change = try TrustChange(adding: add, removing: remove)
             let holder = try authority.map(TrustChange.Holder.authority) ?? .identity(options.identityDirectory())
             let bundle = try change.apply(to: holder)
+            if authority == nil { try options.identityDirectory().warnOfDamagedTrust() }
             try Output(options.output).list(
                 bundle.anchors.map { Row(authority: "\($0)", ends: $0.ends.timestampText, key: $0.key) },
                 [Column("authority") { $0.authority }, Column("ends") { $0.ends }, Column("key") { $0.key }])
@@ -198,6 +200,7 @@ extension GlobalOptions {
     /// Prints what an identity is now. `note` says why it has stayed as it was.
     func report(_ directory: IdentityDirectory, note: String? = nil) throws {
         let summary = try directory.summary()
+        directory.warnOfDamagedTrust()
         let result = IdentityResult(
             identity: summary.identity?.uri ?? "", hostNames: summary.hostNames.all, directory: directory.path,
             key: summary.key,
@@ -206,5 +209,16 @@ extension GlobalOptions {
             "\(result.identity) in \(directory.path), \(summary.validity)"
             + summary.hostNames.remark
         try Output(output).item(result, text: note.map { "\(text): \($0)" } ?? text)
+    }
+}
+
+extension IdentityDirectory {
+    /// These commands pass over a last part that is cut off, and TLS does not.
+    fileprivate func warnOfDamagedTrust() {
+        do {
+            _ = try TLSCredentials.authorities(inFile: authorityPath)
+        } catch {
+            Console.complain("warning: no program can use this identity: \(error.message)")
+        }
     }
 }

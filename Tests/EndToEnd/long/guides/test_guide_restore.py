@@ -3,7 +3,7 @@
 import shutil
 
 import pytest
-from disasters import KEY, await_voters, back_up, create_key, name_custodians
+from disasters import await_voters, back_up, create_key, name_custodians
 from page_blocks import steps
 from recovery_pages import make_operator, operator_of
 
@@ -50,7 +50,8 @@ def test_a_destroyed_key_is_brought_back(backed_up):
 
 
 def test_a_copy_is_restored_beside_its_original(federation, start_federation):
-    sealed = create_key(federation)
+    create_key(federation)
+    sealed = federation.claviger("encrypt", "eu/acme/orders", stdin=b"order 7\n").stdout
     name_custodians(federation)
     back_up(federation)
     copy = start_federation(ROOT / "topology/three.yaml")
@@ -66,4 +67,4 @@ def test_a_copy_is_restored_beside_its_original(federation, start_federation):
         operator.play_step(restore)
         operator.play(REHEARSAL, "Check the result", repeating=["claviger decrypt"])
 
-    assert federation.claviger("decrypt", stdin=sealed).stdout == KEY.encode()
+    assert federation.claviger("decrypt", stdin=sealed).text == "order 7\n"
