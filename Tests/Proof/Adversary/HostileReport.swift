@@ -19,6 +19,8 @@ package struct HostileReport: Sendable, Encodable {
     package let writesAcknowledged: Int
     /// Acknowledged, and not there in the end.
     package let writesLost: Int
+    /// Acknowledged, and no node has answered whether they are there.
+    package let writesUnread: Int
     package let processes: [ProcessRecord]
     /// Nil without the flood of wrong signatures.
     package let audit: AuditGrowth?
@@ -49,6 +51,7 @@ package struct HostileReport: Sendable, Encodable {
         }
         if writesAcknowledged == 0 { broken.append("no write was acknowledged") }
         if writesLost > 0 { broken.append("\(writesLost) acknowledged writes are lost") }
+        if writesUnread > 0 { broken.append("\(writesUnread) acknowledged writes could not be read back") }
         for process in processes {
             if !process.isAlive { broken.append("\(process.process): the process ended") }
             if process.growthMB > promise.growthMB {

@@ -89,7 +89,8 @@ package struct HostileRun: Sendable {
             seed: seed, target: setup.target.name, captured: setup.captured.name, promise: promise,
             attacks: attacks, callers: callers + [HealthyCaller("replicated writes", writes)],
             writesAcknowledged: writes.answered.count,
-            writesLost: record.finalReads.count { $0.exists != true } + record.fallenBack.count,
+            writesLost: record.finalReads.count { $0.exists == false } + record.fallenBack.count,
+            writesUnread: record.finalReads.count { $0.exists == nil },
             processes: watch.finish(), audit: try await auditGrowth(since: began, healthy))
     }
 
