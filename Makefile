@@ -301,9 +301,9 @@ conformance: deps ## replay our consensus scenarios, and those of etcd/raft from
 COMMIT := git describe --always --dirty --abbrev=12 2>/dev/null || echo unknown
 
 # Each seed runs in two processes at a time, whose traces must be equal: what hangs on a hash's seed or an address shows.
-sim: build ## simulate SEEDS federations under faults, each in two processes
+sim: build ## simulate SEEDS federations under faults, each in two processes (WITH=faults adds some to each seed)
 	@dir=$$(mktemp -d); trap 'rm -rf "$$dir"' EXIT; failed=0; \
-	run="$(BIN)/claviger-sim run --seeds $(SEEDS) --first $(FIRST) --verbose --commit $$($(COMMIT))"; \
+	run="$(BIN)/claviger-sim run --seeds $(SEEDS) --first $(FIRST) $(if $(WITH),--with $(WITH)) --verbose --commit $$($(COMMIT))"; \
 	$$run > "$$dir/a" & other=$$!; \
 	$$run > "$$dir/b" || failed=1; \
 	wait $$other || failed=1; \

@@ -115,7 +115,7 @@ let package = Package(
         .target(
             name: "Topology",
             dependencies: ["Addressing", "Bytes", "Files", "Sovereignty", "TimeFormats", "YAMLGuard", crypto]),
-        .target(name: "Verification", dependencies: ["Bytes", "Files", "Sovereignty", "Topology"]),
+        .target(name: "Verification", dependencies: ["Bytes", "Files", "Sovereignty", "TimeFormats", "Topology"]),
         .target(name: "WebTokens", dependencies: ["Sovereignty", "StrictJSON", "TextArmor", jwt]),
 
         // MARK: Sources/Consensus
@@ -162,11 +162,11 @@ let package = Package(
             name: "KeyReplication",
             dependencies: [
                 "Addressing", "Bytes", "Cluster", "KeyModel", "Peering", "ProtobufWriting", "Raft", "Sovereignty",
-                "Storage", crypto, protobuf,
+                "Storage", "TimeFormats", crypto, protobuf,
             ],
             exclude: ["Protos"]),
         .target(name: "PolicyText", dependencies: ["KeyModel", "Sovereignty", "YAMLGuard"]),
-        .target(name: "RecoveryPlanning", dependencies: ["KeyModel"]),
+        .target(name: "RecoveryPlanning", dependencies: ["KeyModel", "Sovereignty"]),
         .target(
             name: "Sealing",
             dependencies: [
@@ -202,7 +202,7 @@ let package = Package(
             name: "DrillOperations",
             dependencies: [
                 "Audit", "AuditOperations", "Bytes", "Cluster", "Compliance", "KeyCrypto", "KeyModel", "KeyReplication",
-                "Peering", "Raft", "ServiceCore", "Storage", "Transport",
+                "Peering", "Raft", "ServiceCore", "Sovereignty", "Storage", "Transport",
             ]),
         .target(
             name: "EpochOperations",
@@ -546,9 +546,9 @@ let package = Package(
                 "HTTPServer", "Identity", "KeyCrypto", "KeyModel", "KeyOperations", "KeyReplication", "KMIP",
                 "LeaseOperations", "LoginOperations", "MetricsPort", "MountOperations", "NodeEndpoints", "Peering",
                 "ProgramSupport", "Raft", "RecoveryOperations", "RemnantOperations", "SealControl", "Sealing",
-                "SecretOperations", "ServiceCore", "Serving", "Storage", "Telemetry", "Topology", "TransitOperations",
-                "Transport", "UnaryGRPC", "VaultAPI", "Verification", "Wire", arguments, lifecycle, logging, nio,
-                nioPosix, protobuf, signals,
+                "SecretOperations", "ServiceCore", "Serving", "Sovereignty", "Storage", "Telemetry", "Topology",
+                "TransitOperations", "Transport", "UnaryGRPC", "VaultAPI", "Verification", "Wire", arguments, lifecycle,
+                logging, nio, nioPosix, protobuf, signals,
             ]),
 
         // MARK: Tests/Harness
@@ -558,8 +558,8 @@ let package = Package(
             name: "FederationHarness",
             dependencies: [
                 "Addressing", "Bytes", "ClientAPI", "EtcdClient", "Files", "Identity", "KeyCrypto", "KeyModel",
-                "KubernetesKMS", "LocalDeployment", "RequestSigning", "StrictJSON", "TestSupport", "TimeFormats",
-                "Topology", "Transport", "UnaryGRPC", nio, nioPosix, nioSSL, protobuf,
+                "KubernetesKMS", "LocalDeployment", "RequestSigning", "Sovereignty", "StrictJSON", "TestSupport",
+                "TimeFormats", "Topology", "Transport", "UnaryGRPC", nio, nioPosix, nioSSL, protobuf,
             ]),
         .target(name: "InMemoryTables", dependencies: ["KeyModel"]),
         .target(
@@ -621,7 +621,8 @@ let package = Package(
                 protobuf,
             ]),
         .executableTarget(name: "claviger-fuzz", dependencies: ["Bytes", "Fuzzing", "ProgramSupport", arguments]),
-        .executableTarget(name: "claviger-sim", dependencies: ["ProgramSupport", "Simulation", arguments]),
+        .executableTarget(
+            name: "claviger-sim", dependencies: ["ProgramSupport", "Simulation", "WitnessModel", arguments]),
         .target(
             name: "Fuzzing",
             dependencies: [
@@ -652,6 +653,7 @@ let package = Package(
                 "Addressing", "Audit", "Bytes", "CCrashDisk", "Cluster", "DataKeyCaching", "KeyCrypto", "KeyModel",
                 "KeyReplication", "Peering", "Raft", "RecoveryPlanning", "Sovereignty", "Storage", "Wire",
             ]),
+        .target(name: "WitnessModel", dependencies: ["KeyModel", "Raft", "Sovereignty"]),
 
         // MARK: Tests/Rules
 
@@ -759,8 +761,8 @@ let package = Package(
             name: "FederationOperationsTests",
             dependencies: [
                 "Audit", "Cluster", "EpochOperations", "FederationOperations", "KeyCrypto", "KeyModel", "KeyOperations",
-                "KeyReplication", "Peering", "Raft", "ServiceCore", "ServiceHarness", "Storage", "TestSupport",
-                "Topology", "Wire",
+                "KeyReplication", "Peering", "Raft", "ServiceCore", "ServiceHarness", "Sovereignty", "Storage",
+                "TestSupport", "Topology", "Wire",
             ]),
         .testTarget(name: "FilesTests", dependencies: ["Files", "TestSupport"]),
         .testTarget(name: "FuzzingTests", dependencies: ["Adversary", "Fuzzing"], exclude: ["Corpus"]),
@@ -786,7 +788,7 @@ let package = Package(
             name: "KeyReplicationTests",
             dependencies: [
                 "Addressing", "Bytes", "Cluster", "Identity", "InMemoryTables", "KeyModel", "KeyReplication", "Peering",
-                "Raft", "Sovereignty", "Storage",
+                "Raft", "Sovereignty", "Storage", "Wire",
             ]),
         .testTarget(
             name: "KubernetesKMSTests",
@@ -846,7 +848,7 @@ let package = Package(
                 "Backup", "FederationOperations", "KeyModel", "KeyReplication", "RecoveryOperations", "ServiceCore",
                 "ServiceHarness",
             ]),
-        .testTarget(name: "RecoveryPlanningTests", dependencies: ["KeyModel", "RecoveryPlanning"]),
+        .testTarget(name: "RecoveryPlanningTests", dependencies: ["KeyModel", "RecoveryPlanning", "Sovereignty"]),
         .testTarget(
             name: "RemnantOperationsTests",
             dependencies: [
@@ -952,6 +954,7 @@ let rooms: KeyValuePairs = [
     "Tests/Proof": [
         "Adversary", "CChaos", "CCrashDisk", "CFaultPage", "CFaults", "CFuzzer", "Chaos", "claviger-bench",
         "claviger-chaos", "claviger-demo", "claviger-fuzz", "claviger-sim", "Fuzzing", "IntegrationTests", "Simulation",
+        "WitnessModel",
     ],
     "Tests/Rules": ["ReferenceTests", "TidyTests"],
 ]

@@ -603,3 +603,50 @@ tests:
         exp_samples:
           - {labels: '{alertname="ClavigerLeasesOverdue",placement="eu"}', value: 1}
       - {expr: ALERTS, eval_time: 18m, exp_samples: []}
+  - name: one of two regions is cut off and hears nothing of it, while the other makes keys and then a backup
+    interval: 1m
+    input_series:
+      - {series: 'up{job="claviger",instance="a"}', values: 1x40}
+      - {series: 'claviger_region_alone{job="claviger",instance="a",placement="ch",region="zurich"}', values: 0x9 1x19 0x10}
+      - {series: 'claviger_region_alone{job="claviger",instance="a",placement="ch",region="geneva"}', values: 0x40}
+      - {series: 'claviger_region_failover{job="claviger",instance="a",placement="ch"}', values: 1x9 0x19 1x10}
+      - {series: 'claviger_unshared_writes{job="claviger",instance="a",placement="ch"}', values: 0x9 2x9 0x20}
+      - {series: 'claviger_region_alone{job="claviger",instance="b",placement="ch",region="zurich"}', values: 0x40}
+      - {series: 'claviger_region_alone{job="claviger",instance="b",placement="ch",region="geneva"}', values: 0x40}
+      - {series: 'claviger_region_failover{job="claviger",instance="b",placement="ch"}', values: 1x40}
+      - {series: 'claviger_unshared_writes{job="claviger",instance="b",placement="ch"}', values: 0x40}
+    promql_expr_test:
+      - {expr: 'ALERTS{alertstate="firing"}', eval_time: 14m, exp_samples: []}
+      - expr: group by (alertname, placement, region) (ALERTS{alertstate="firing"})
+        eval_time: 16m
+        exp_samples:
+          - {labels: '{alertname="ClavigerRegionAlone",placement="ch",region="zurich"}', value: 1}
+          - {labels: '{alertname="ClavigerUnsharedWrites",placement="ch"}', value: 1}
+      - expr: group by (alertname, placement, region) (ALERTS{alertstate="firing"})
+        eval_time: 25m
+        exp_samples:
+          - {labels: '{alertname="ClavigerRegionAlone",placement="ch",region="zurich"}', value: 1}
+      - {expr: ALERTS, eval_time: 31m, exp_samples: []}
+  - name: a placement with two replicas is alone for three minutes of a restart
+    interval: 1m
+    input_series:
+      - {series: 'up{job="claviger",instance="a"}', values: 1x40}
+      - {series: 'claviger_region_alone{job="claviger",instance="a",placement="ch",region="zurich"}', values: 0x9 1x2 0x27}
+      - {series: 'claviger_region_failover{job="claviger",instance="a",placement="ch"}', values: 1x9 0x2 1x27}
+      - {series: 'claviger_unshared_writes{job="claviger",instance="a",placement="ch"}', values: 0x9 1x2 0x27}
+    promql_expr_test:
+      - {expr: 'count_over_time(ALERTS{alertstate="firing"}[40m])', eval_time: 40m, exp_samples: []}
+  - name: the directory was recovered, and the two regions of a placement have not committed together since
+    interval: 1m
+    input_series:
+      - {series: 'up{job="claviger",instance="a"}', values: 1x40}
+      - {series: 'claviger_region_alone{job="claviger",instance="a",placement="ch",region="zurich"}', values: 0x40}
+      - {series: 'claviger_region_alone{job="claviger",instance="a",placement="ch",region="geneva"}', values: 0x40}
+      - {series: 'claviger_region_failover{job="claviger",instance="a",placement="ch"}', values: 1x9 0x9 1x20}
+    promql_expr_test:
+      - {expr: 'ALERTS{alertstate="firing"}', eval_time: 14m, exp_samples: []}
+      - expr: group by (alertname, placement, region) (ALERTS{alertstate="firing"})
+        eval_time: 16m
+        exp_samples:
+          - {labels: '{alertname="ClavigerNoFailover",placement="ch"}', value: 1}
+      - {expr: ALERTS, eval_time: 21m, exp_samples: []}

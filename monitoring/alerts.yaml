@@ -48,6 +48,35 @@ groups:
           reason: After an election they agree within seconds. Two leaders for longer may write two histories.
           action: Run claviger doctor, and keep every disk.
 
+      - alert: ClavigerRegionAlone
+        expr: max by (job, placement, region) (claviger_region_alone) == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Placement {{ $labels.placement }} is alone in {{ $labels.region }}"
+          reason: The loss of that region would stop it. Five minutes outlast a restart and the return to both regions.
+          action: Run claviger doctor. Bring the other region back or replace it, and stop no other node.
+
+      - alert: ClavigerNoFailover
+        expr: >-
+          min by (job, placement) (claviger_region_failover) == 0
+          unless on (job, placement) claviger_region_alone == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Neither region of placement {{ $labels.placement }} may go on alone"
+          reason: The loss of either would stop writes. After a conversion or a recovery, this ends within seconds.
+          action: Run claviger doctor, and get a majority of the voters working in each region.
+
+      - alert: ClavigerUnsharedWrites
+        expr: max by (job, placement) (claviger_unshared_writes) > 0
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "Keys or secrets of placement {{ $labels.placement }} are in one region only, and in no backup"
+          reason: The loss of that region would take them along, and all data under them.
+          action: Run claviger backup create, and keep the backup outside that region.
+
       - alert: ClavigerPlacementNotServing
         expr: min by (job, placement) (claviger_health{check="serving"}) > 0
         for: 1m

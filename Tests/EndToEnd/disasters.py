@@ -93,13 +93,13 @@ def await_voters(federation: Federation, group: str, count: int = 3) -> None:
     wait_for(f"{group} has {count} voters", is_whole)
 
 
-def name_custodians(federation: Federation) -> None:
+def name_custodians(federation: Federation, placement: str = "eu", jurisdiction: str = "EU") -> None:
     members = []
     for name in ("ann", "bob"):
         federation.claviger("custodian", "keygen", f"{name}.key")
         members += ["--custodian", f"spiffe://{TRUST_DOMAIN}/operator/{name}={name}.key.pub"]
-    federation.claviger("backup", "custodians", "eu", "--required", "2", *members)
-    federation.claviger("backup", "destination", "eu", "srv", "--jurisdiction", "EU")
+    federation.claviger("backup", "custodians", placement, "--required", "2", *members)
+    federation.claviger("backup", "destination", placement, "srv", "--jurisdiction", jurisdiction)
 
 
 def back_up(federation: Federation, placement: str = "eu") -> None:

@@ -48,7 +48,11 @@ def series_with_exporter(federation: Federation) -> Series:
 
 
 def test_alert_rules_and_dashboard_name_only_metrics_labels_and_values_that_a_node_exports(federation, tmp_path):
-    # Some series exist only at a node with a key service and an exporter.
+    # Some series exist only at a node with a key service, an exporter and a placement in two regions.
+    pair = "  two: {jurisdictions: [EU], regions: [eu-west, eu-central], replicas: 2, newKeysWhileAlone: true}\n"
+    text = (federation.folder / "topology.yaml").read_text(encoding="utf-8")
+    (tmp_path / "two.yaml").write_text(text.replace("placements:\n", f"placements:\n{pair}"), encoding="utf-8")
+    federation.claviger("topology", "apply", str(tmp_path / "two.yaml"))
     folder = federation.directory / "nodes" / NODE
     with Google(tmp_path) as service:
         write_seals(folder / "seals.yaml", {"kms": service.seal()})

@@ -59,6 +59,14 @@ def seeds_in_two_processes(context: Context, count: int) -> Figure:
     return output.conclude(figure, is_good=played == count and failed == 0 and text == same)
 
 
+def witness_model(context: Context) -> Figure:
+    file = _new_result(context)
+    output = context.run([SIMULATOR, "model", "--json", file])
+    result = output.result(file)
+    counts = {"states": result["states"], "violations": result["violations"], "mistakes missed": result["missed"]}
+    return output.conclude(Figure(counts=counts), is_good=result["violations"] + result["missed"] == 0)
+
+
 def try_bugs(context: Context, numbers: Sequence[int]) -> TriedBugs:
     file = _new_result(context)
     # One layer that notices a bug is enough, so the further layers are not asked.

@@ -80,6 +80,7 @@ STEPS: tuple[Step, ...] = (
 # `make verify-all` adds these.
 LONG_STEPS: tuple[Step, ...] = (
     _single(Part("seeds-2000", partial(simulation.seeds_in_two_processes, count=2000), Pace.ALONE, limit_minutes=180)),
+    _single(Part("witness-model", partial(simulation.witness_model), limit_minutes=60)),
     Step("chaos-full", scenarios.full_set, unit="scenarios"),
     Step("mutants", simulated.seeded_bugs, unit="groups"),
     Step("fuzz", simulated.fuzzing),

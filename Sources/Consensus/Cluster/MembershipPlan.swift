@@ -6,7 +6,8 @@ package struct MembershipPlan: Hashable, Sendable {
     package enum Step: Hashable, Sendable {
         case done
         case wait
-        case change([MembershipChange.Change])
+        /// `regions` are those of the voters afterwards, if they change.
+        case change([MembershipChange.Change], regions: [RegionVoters]? = nil)
         /// The leader has to go. It hands over to one of these first, so that writes wait for no election.
         case handOver([ReplicaID])
     }
@@ -18,6 +19,8 @@ package struct MembershipPlan: Hashable, Sendable {
     /// The members' failure domains, by node number. If the present and the wanted voters both survive the loss of any
     /// domain, so do all voters in between.
     package var domains: [UInt16: String]
+    /// The members' regions, by node number, if the voters are to be in two regions. Otherwise it is empty.
+    package var regions: [UInt16: String] = [:]
 
     /// Entries that a learner may lack when it becomes a voter.
     private static let slack: UInt64 = 64
@@ -37,7 +40,7 @@ package struct MembershipPlan: Hashable, Sendable {
     package func next(from status: GroupStatus) -> Step {
         guard status.isLeader else { return .wait }
         let caughtUp = status.matches.filter { Self.hasCaughtUp($0, with: status.commit) }
-        return next(from: status.membership, leader: status.leader, caughtUp: caughtUp.map(\.replica))
+        return next(from: status.membership, leader: status.leader, caughtUp: caughtUp.map(\.replica), in: status.mode)
     }
 
     /// However short the log is, the member must have some of it. One of another history answers until it halts.
@@ -46,7 +49,9 @@ package struct MembershipPlan: Hashable, Sendable {
     }
 
     /// The step from these members, of which `caughtUp` answer and lack little.
-    package func next(from members: Membership, leader: ReplicaID, caughtUp: [ReplicaID]) -> Step {
+    package func next(from members: Membership, leader: ReplicaID, caughtUp: [ReplicaID], in mode: QuorumMode = .both)
+        -> Step
+    {
         guard !members.isJoint else { return .wait }
         let wanted = voters + learners
         if let missing = wanted.first(where: { !members.contains($0) }) {
@@ -60,7 +65,9 @@ package struct MembershipPlan: Hashable, Sendable {
         let outgoing = members.replicas.filter {
             !wanted.contains($0) || learners.contains($0) && members.voters.contains($0)
         }
-        if joining.isEmpty, outgoing.isEmpty { return .done }
+        if joining.isEmpty, outgoing.isEmpty {
+            return stepToRegions(of: members, leader: leader, in: mode, isFit: isFit)
+        }
         var released = outgoing.filter { old in
             // A fenced incarnation leaves with its heir's promotion; a member that moved away, once all are there.
             guard let heir = wanted.first(where: { $0 != old && $0.sharesNode(with: old) }) else {
@@ -68,29 +75,43 @@ package struct MembershipPlan: Hashable, Sendable {
             }
             return !joining.contains(heir) || ready.contains(heir)
         }
-        if released.contains(leader) {
-            let successors = voters.filter { members.voters.contains($0) && isFit($0) }
-            guard successors.isEmpty else { return .handOver(successors) }
-            released.removeAll { $0 == leader }
-        }
-        let changes: [MembershipChange.Change] =
+        let changes = { (released: [ReplicaID]) -> [MembershipChange.Change] in
             ready.map { .init(.addVoter, $0) }
-            + released.map { .init(learners.contains($0) ? .addLearner : .removeReplica, $0) }
-        let safe = safePart(of: changes, from: members.voters, isFit: isFit)
-        return safe.isEmpty ? .wait : .change(safe)
+                + released.map { .init(learners.contains($0) ? .addLearner : .removeReplica, $0) }
+        }
+        if released.contains(leader) {
+            let successors = voters.filter { voter in
+                members.voters.contains(voter) && isFit(voter)
+                    && (mode == .both || !members.hasRegions || members.region(of: voter) == mode.region)
+            }
+            guard successors.isEmpty else { return .handOver(successors) }
+            // It stays for one more step, unless its region would be a third one. Then an election follows.
+            let others = released.filter { $0 != leader }
+            if !wantsRegions || divided(Self.voters(members.voters, after: changes(others))) != nil {
+                released = others
+            }
+        }
+        if wantsRegions { return stepBetweenRegions(making: changes(released), from: members, in: mode, isFit: isFit) }
+        let safe = safePart(of: changes(released), from: members, isFit: isFit)
+        guard !safe.isEmpty else { return .wait }
+        let endsRegions = members.hasRegions && Self.voters(members.voters, after: safe) != members.voters
+        return .change(safe, regions: endsRegions ? [] : nil)
+    }
+
+    /// Sorted.
+    static func voters(_ present: [ReplicaID], after changes: [MembershipChange.Change]) -> [ReplicaID] {
+        let staying = present.filter { voter in !changes.contains { $0.replica == voter } }
+        return (staying + changes.filter { $0.kind == .addVoter }.map(\.replica)).sorted()
     }
 
     /// All changes, or else the most of them that keep the voters spread over the domains. Empty if none is safe.
     private func safePart(
-        of changes: [MembershipChange.Change], from present: [ReplicaID], isFit: @escaping (ReplicaID) -> Bool
+        of changes: [MembershipChange.Change], from members: Membership, isFit: @escaping (ReplicaID) -> Bool
     ) -> [MembershipChange.Change] {
-        let result = { (changes: [MembershipChange.Change]) in
-            present.filter { voter in !changes.contains { $0.replica == voter } }
-                + changes.filter { $0.kind == .addVoter }.map(\.replica)
-        }
+        let result = { Self.voters(members.voters, after: $0) }
         // A configuration without a working majority could never be left again.
         let works = { (voters: [ReplicaID]) in voters.count(where: isFit) > voters.count / 2 }
-        guard isSpread(present), isSpread(voters), !isSpread(result(changes)) else {
+        guard members.hasRegions || isSpread(members.voters), isSpread(voters), !isSpread(result(changes)) else {
             return works(result(changes)) ? changes : []
         }
         var parts: [[MembershipChange.Change]] = [[]]

@@ -28,6 +28,17 @@ package struct MembershipProposal: Hashable, Sendable {
     }
 }
 
+/// A command in the log, which may not be committed.
+package struct LoggedCommand: Hashable, Sendable {
+    package var payload: [UInt8]
+    package var term: Term
+
+    package init(_ payload: [UInt8], term: Term) {
+        self.payload = payload
+        self.term = term
+    }
+}
+
 /// Reads a whole table into what a state machine keeps in memory, on another thread than the shard's.
 package protocol TableLoader: AnyObject, Sendable {
     /// Changes nothing that the state machine or its readers see.
@@ -61,10 +72,13 @@ package protocol ReplicatedStateMachine: AnyObject {
     func wouldLoseWrites(to table: any TableReader) -> Bool
     /// The last entry that the log may drop; nil for any that is applied.
     var compactionLimit: LogIndex? { get }
+    /// The witness that the rows would name after these further commands. Without one, no region can go alone.
+    func witnessLineage(after commands: [LoggedCommand]) -> WitnessLineage?
 }
 
 extension ReplicatedStateMachine {
     package var compactionLimit: LogIndex? { nil }
+    package func witnessLineage(after commands: [LoggedCommand]) -> WitnessLineage? { nil }
     package func takeRelease() -> BackgroundWork? { nil }
     package func wouldLoseWrites(to table: any TableReader) -> Bool { false }
     package func makeLoader() -> (any TableLoader)? { nil }

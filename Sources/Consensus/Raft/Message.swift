@@ -82,6 +82,8 @@ extension Message {
     /// What a candidate adds to its vote requests when its leader told it to take over: the lease is no reason to
     /// refuse.
     static let transferContext: [UInt8] = Array("transfer".utf8)
+    /// What the leader of a region that is alone adds to its order to take over.
+    static let aloneContext: [UInt8] = Array("alone".utf8)
 
     /// Terms and indices grow by counting, so none is ever near the end of its range. A message that claims so would
     /// make later arithmetic trap.

@@ -44,30 +44,39 @@ package struct JointQuorum: Hashable, Sendable {
     package var incoming: MajorityQuorum
     /// Empty outside of a joint configuration.
     package var outgoing: MajorityQuorum
+    /// The second region of each half that needs two.
+    package var further: [MajorityQuorum]
 
-    package init(incoming: MajorityQuorum, outgoing: MajorityQuorum = MajorityQuorum([])) {
+    package init(
+        incoming: MajorityQuorum, outgoing: MajorityQuorum = MajorityQuorum([]), further: [MajorityQuorum] = []
+    ) {
         self.incoming = incoming
         self.outgoing = outgoing
+        self.further = further
     }
 
-    /// The highest value both halves have acknowledged.
+    /// The highest value that all majorities have acknowledged.
     package func agreed(_ acknowledged: (ReplicaID) -> UInt64?) -> UInt64 {
-        min(incoming.agreed(acknowledged), outgoing.agreed(acknowledged))
+        let halves = min(incoming.agreed(acknowledged), outgoing.agreed(acknowledged))
+        return further.reduce(halves) { min($0, $1.agreed(acknowledged)) }
     }
 
-    /// Won when both halves have won, lost when one has lost.
+    /// Won when all majorities have won, lost when one has lost.
     package func outcome(_ vote: (ReplicaID) -> Bool?) -> VoteOutcome {
-        let halves = (incoming.outcome(vote), outgoing.outcome(vote))
-        if halves.0 == halves.1 { return halves.0 }
-        return halves.0 == .lost || halves.1 == .lost ? .lost : .pending
+        further.reduce(incoming.outcome(vote).and(outgoing.outcome(vote))) { $0.and($1.outcome(vote)) }
+    }
+}
+
+extension VoteOutcome {
+    fileprivate func and(_ other: VoteOutcome) -> VoteOutcome {
+        if self == other { return self }
+        return self == .lost || other == .lost ? .lost : .pending
     }
 }
 
 extension Membership {
-    /// Who decides in this configuration.
-    package var quorum: JointQuorum {
-        JointQuorum(incoming: MajorityQuorum(voters), outgoing: MajorityQuorum(votersOutgoing))
-    }
+    /// Who decides in this configuration, unless a region is alone.
+    package var quorum: JointQuorum { quorum(in: .both) }
 }
 
 /// The votes a candidate has received. The first vote of a replica counts.

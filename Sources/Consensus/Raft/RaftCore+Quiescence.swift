@@ -7,10 +7,11 @@ extension RaftCore {
             1, min(configuration.heartbeatTicks - heartbeatElapsed, configuration.electionTicks - electionElapsed))
     }
 
-    /// Whether a leader is known, the whole log is committed and applied, and no change of either is under way.
+    /// Whether a leader is known, the whole log is committed and applied, and no change of either is under way. The
+    /// leader of a region that is alone never is, so its followers need not know the mode.
     package var isSettled: Bool {
         leader != .none && leadTransferee == .none && log.applied == log.lastIndex && !hasReady && !membership.isJoint
-            && membership.contains(replica)
+            && membership.contains(replica) && mode == .both
     }
 
     /// Whether a leader has reads, also of its followers, that wait for answers to heartbeats.

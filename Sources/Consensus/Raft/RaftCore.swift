@@ -23,6 +23,11 @@ package struct RaftCore {
     var ballots = VoteTally()
     /// Whom leadership is being handed to, or `none`.
     package internal(set) var leadTransferee = ReplicaID.none
+    /// Of this replica's candidacy or leadership. A follower does not know its leader's mode.
+    package internal(set) var mode = QuorumMode.both
+    /// The payload of the first entry, if this candidate is elected.
+    var opening: [UInt8] = []
+    var isOrderedToGoAlone = false
 
     // MARK: Time
 
@@ -105,14 +110,7 @@ package struct RaftCore {
     /// Whether this replica may campaign: a voter of the present history, and no snapshot is being installed.
     var isPromotable: Bool {
         guard let own = progress[replica] else { return false }
-        return !own.isLearner && !log.tail.hasSnapshot && !isOfAbandonedHistory
-    }
-
-    /// Whether this replica has heard the term of a later history, and has none of its entries. Its former peers could
-    /// elect it in a still higher term, and it would then overwrite that history.
-    private var isOfAbandonedHistory: Bool {
-        let least = Term.historyGap / 2
-        return term.rawValue >= least && term.rawValue - least >= log.lastPosition.term.rawValue
+        return !own.isLearner && !log.tail.hasSnapshot && !log.isOfHistory(before: term)
     }
 
     // MARK: State
@@ -128,6 +126,9 @@ package struct RaftCore {
         heartbeatElapsed = 0
         electionTimeout = configuration.electionTicks + randomness.draw(below: configuration.electionTicks)
         leadTransferee = .none
+        mode = .both
+        opening = []
+        isOrderedToGoAlone = false
         ballots.reset()
         progress.reset(lastIndex: log.lastIndex, own: replica)
         pendingConfigurationIndex = .zero
@@ -143,4 +144,13 @@ package struct RaftCore {
 
     /// Fixes the election timeout until the next change of role or term, for tests that need a certain one.
     package mutating func overrideElectionTimeout(ticks: Int) { electionTimeout = ticks }
+}
+
+extension ReplicatedLog {
+    /// Whether the term is of a later history, and this log has none of its entries. The former peers of its replica
+    /// could elect that in a still higher term, and it would then overwrite that history.
+    func isOfHistory(before term: Term) -> Bool {
+        let least = Term.historyGap / 2
+        return term.rawValue >= least && term.rawValue - least >= lastPosition.term.rawValue
+    }
 }

@@ -1,4 +1,5 @@
 package import Files
+package import Sovereignty
 
 /// Which nodes a drill takes out of service when it plays the loss of a region or a cloud, and what speaks against it.
 package struct DrillPlan: Sendable, Equatable {
@@ -25,8 +26,11 @@ package struct DrillPlan: Sendable, Equatable {
         package let holders: [String]
         /// They leave with their region, and count for no majority.
         package let nonVoters: [String]
+        /// Nil unless it is in two regions.
+        package let mode: RegionMode?
 
-        package init(name: String, holders: [String], nonVoters: [String] = []) {
+        package init(name: String, holders: [String], nonVoters: [String] = [], mode: RegionMode? = nil) {
+            self.mode = mode
             self.name = name
             self.holders = holders
             self.nonVoters = nonVoters
@@ -80,10 +84,15 @@ package struct DrillPlan: Sendable, Equatable {
             node.problem.map { "\(node.name) must leave service for the drill, but cannot be asked: \($0)" }
         }
         for placement in affected {
-            objections += Self.objections(to: "placement \(placement.name)", "holders", placement.holders, names, nodes)
+            let group = "placement \(placement.name)"
+            if let mode = placement.mode, mode != .both { objections.append("\(group): \(WitnessFacts(mode).text)") }
+            let holders = Electorate(placement.holders, mode: placement.mode.map { _ in .both }) { holder in
+                nodes.first { $0.name == holder }?.region
+            }
+            objections += Self.objections(to: group, "holders", holders, names, nodes)
         }
         if let directoryVoters {
-            objections += Self.objections(to: "the directory", "voters", directoryVoters, names, nodes)
+            objections += Self.objections(to: "the directory", "voters", Electorate(directoryVoters), names, nodes)
         }
         self.objections = objections
     }
@@ -97,11 +106,12 @@ package struct DrillPlan: Sendable, Equatable {
 
     /// A real failure during the drill comes on top of the nodes that leave: so all that stay must be healthy.
     private static func objections(
-        to group: String, _ role: String, _ members: [String], _ leaving: Set<String>, _ nodes: [Node]
+        to group: String, _ role: String, _ electorate: Electorate<String>, _ leaving: Set<String>, _ nodes: [Node]
     ) -> [String] {
+        let members = electorate.voters
         let staying = members.filter { !leaving.contains($0) }
         var objections: [String] = []
-        if staying.count * 2 <= members.count {
+        if !electorate.canGoOn(with: staying.contains) {
             objections.append(
                 "\(group): \(staying.count) of \(members.count) \(role) would remain, which is not a majority")
         }

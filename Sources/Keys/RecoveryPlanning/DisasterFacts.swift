@@ -1,4 +1,5 @@
 package import KeyModel
+package import Sovereignty
 
 /// What is left of a federation at one moment. `DisasterPlan` reads nothing else, so the doctor, the console,
 /// `claviger recover` and the simulator come to the same plan from the same facts.
@@ -72,11 +73,23 @@ package struct DisasterFacts: Hashable, Sendable {
         package var replicas: [Replica] = []
         /// Whether more than one leader can acknowledge writes.
         package var hasRivalLeaders = false
+        /// Nil unless it is a placement in two regions. Only then are the voters' `regions` needed.
+        package var mode: RegionMode?
+        package var regions: [String: String] = [:]
+        /// The leader, if it leads its region alone.
+        package var loneLeader: String?
 
         package init() {}
 
-        var majority: Int { voters.count / 2 + 1 }
-        package var hasMajority: Bool { working.count >= majority }
+        /// Whether it works as it is, without another grant.
+        package var hasMajority: Bool { electorate(hasWitness: false).canGoOn(with: working.contains) }
+
+        func electorate(hasWitness: Bool) -> Electorate<String> {
+            var electorate = Electorate(voters, mode: mode) { regions[$0] }
+            electorate.hasWitness = hasWitness
+            electorate.loneLeader = loneLeader
+            return electorate
+        }
     }
 
     /// What is known of one placement, and of the sources that it could take.

@@ -1,4 +1,5 @@
 import KeyModel
+import Sovereignty
 
 /// The one plan for the directory and all placements. Whoever carries it out takes the steps that are ready, collects
 /// the facts again, and plans again, so a plan needs no memory and goes on after a kill.
@@ -112,8 +113,10 @@ package struct DisasterPlan: Hashable, Sendable {
                 if groups.contains(where: { $0.replicas.contains { $0.node == node.name && $0.condition == .diverged } }
                 ) {
                     // A fence takes the node from all its groups, so it waits until none needs the node.
-                    let isSpare = groups.allSatisfy {
-                        !$0.working.contains(node.name) || $0.working.count != $0.majority
+                    let isSpare = groups.allSatisfy { group in
+                        let electorate = group.electorate(hasWitness: facts.directory.hasMajority)
+                        return !group.hasMajority
+                            || electorate.canGoOn { group.working.contains($0) && $0 != node.name }
                     }
                     let step = PlanStep.fence(node: node.name)
                     guard node.highestLevel >= FeatureLevel.markedHistories else {
@@ -162,7 +165,10 @@ extension DisasterFacts {
 
     /// Whether the voters that run could do without a recovery. Empty replicas elect nobody.
     func canElect(_ group: Group) -> Bool {
-        survivors(of: group).count { $0.condition == .running && group.voters.contains($0.node) } >= group.majority
+        let running = survivors(of: group).filter { $0.condition == .running }.map(\.node)
+        // A directory that needs a recovery grants nothing afterwards.
+        let hasWitness = group.mode != nil && (directory.hasMajority || canElect(directory))
+        return group.electorate(hasWitness: hasWitness).canGoOn(with: running.contains)
     }
 
     /// The nodes that a recovery of the group fences.

@@ -230,6 +230,7 @@ extension Node {
         let isConfirmed = runtime.age(now: monotonicNow()).map { $0 / 1_000_000 <= record.placement.maxStaleness }
         if isConfirmed == true, record.restoreRefusal == nil {
             facts.backups = BackupFacts(runtime.view, generation: record.generation, in: core.directory.state)
+            facts.unsharedWrites = record.mode.unshared.count
             facts.epochs = EpochFacts(runtime.view, now: Self.wallClock())
             facts.heldDestructions = runtime.view.keysWithHeldDestruction
             if runtime.view.resourceCount(of: .secretSchedule) > 0 {
@@ -337,7 +338,7 @@ extension Diagnosis.Check {
         case .epoch: .describeEpochs
         case .compliance: .createReport
         case .node, .membership, .version, .clock, .disk, .certificate, .limits, .seal, .audit, .kmip, .quorum,
-            .history, .remnant, .serving, .restore, .schedule, .lease, .loss, .recovery, .jurisdiction:
+            .history, .remnant, .serving, .restore, .schedule, .lease, .loss, .recovery, .jurisdiction, .regions:
             nil
         }
     }

@@ -71,6 +71,7 @@ extension Node {
         registerCertificateMetrics()
         registerPlacementMetrics()
         registerLeaseMetrics()
+        registerRegionMetrics()
         registerHealthMetric()
         registerHeldReplyMetrics()
     }
@@ -214,6 +215,10 @@ extension Node {
         }
         for runtime in placements.all where runtime.age(now: monotonicNow()) == nil {
             reasons.append("placement \(runtime.name) has not been confirmed by a quorum yet")
+        }
+        // With one voter in each region, the next restart of a rolling upgrade would stop the placement.
+        for group in directory.state.groups where group.replicas.count == 2 && awaitsBothRegions(in: group) {
+            reasons.append(QuorumStanding.reason(awaitingBothRegionsOf: group.placement.rawValue))
         }
         return Readiness(isReady: reasons.isEmpty, reasons: reasons)
     }

@@ -50,6 +50,7 @@ extension Node {
             // The term rises only when a majority of the founders has met.
             let hasSeenElection = status.map { $0.term > GroupSpecification.origin.term } ?? false
             group.isUnfounded = row.version == 1 && !hasSeenElection
+            group.awaitsBothRegions = awaitsBothRegions(in: row)
             groups.append(group)
         }
         // A recovered directory may have forgotten a placement that still serves.

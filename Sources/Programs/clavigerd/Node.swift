@@ -27,6 +27,7 @@ final class Node: Sendable {
     let settings: NodeSettings
     let logger: Logger
     let metrics = MetricsRegistry()
+    let startedAt = ContinuousClock.now
     let seals: NodeSeals
     let audit: AuditLog
     let network: TLSPeerNetwork

@@ -19,6 +19,7 @@ import Topology
 struct NodeControllers: Sendable {
     let directory: DirectoryController
     let placements: PlacementController
+    let modes: ModeController
     let remnants: RemnantKeeper
     let directoryRemnants: DirectoryRemnantKeeper
     let epochs: EpochKeyDistributor
@@ -64,6 +65,10 @@ struct NodeControllers: Sendable {
         } observe: { problem in
             core.failures.report(problem, during: "placement controller")
             logger.debug("placement controller", metadata: [LogKey.errorReason: "\(problem)"])
+        }
+        modes = ModeController(core: core) { problem in
+            core.failures.report(problem, during: "mode controller")
+            logger.debug("mode controller", metadata: [LogKey.errorReason: "\(problem)"])
         }
         let node = settings.node
         let entry = DirectoryNode(
@@ -119,6 +124,7 @@ struct NodeControllers: Sendable {
         await withTaskGroup(of: Void.self) { group in
             group.addTask { await directory.run() }
             group.addTask { await placements.run() }
+            group.addTask { await modes.run() }
             group.addTask { await remnants.run() }
             group.addTask { await directoryRemnants.run() }
             group.addTask { await epochs.run() }

@@ -5,6 +5,7 @@ import KeyReplication
 package import Peering
 import Raft
 import ServiceCore
+import Sovereignty
 import Storage
 
 extension PeerService {
@@ -33,7 +34,10 @@ extension SilenceService {
         let answers = await ask(staying, about: statuses.map(\.group))
         for status in statuses {
             let confirmed = staying.filter { answers[$0]?.contains(status.group) ?? false }
-            guard let lack = RemainingVoters(lackingIn: status.membership, confirmed: confirmed) else { continue }
+            let mode = core.directory.state.group(status.group.rawValue)?.regionMode
+            let lack = RemainingVoters(
+                lackingIn: status.membership, confirmed: confirmed, eitherRegionMayGoOn: mode == .both)
+            guard let lack else { continue }
             let unfit = status.membership.allVoters.filter { staying.contains($0) && !confirmed.contains($0) }
                 .map { core.directory.state.node($0.node)?.name ?? "node \($0.node)" }
             let cause = "; down, behind, in a drill or older than version 0.3: \(unfit.joined(separator: ", "))"

@@ -3,6 +3,7 @@ import Cluster
 package import KeyModel
 import Raft
 package import ServiceCore
+import Sovereignty
 
 /// Whom a revocation would hit, as the connections of this node show.
 package struct RevocationReach: Sendable {
@@ -120,7 +121,7 @@ extension FederationService {
     package func requireQuorum(without refused: [String]) async throws(KMSError) {
         let voters = await members().voters
         let left = voters.compactMap { directory.node($0) }.filter { isReachable($0) && !refused.contains($0.name) }
-        guard left.count > voters.count / 2 else {
+        guard Electorate(voters).canGoOn(with: left.map(\.number).contains) else {
             throw KMSError(
                 reason: .wouldLoseQuorum,
                 "this would leave \(left.count) of the directory's \(voters.count) voters, too few to undo the "

@@ -68,7 +68,7 @@ package final class FederationService: Sendable {
                 featureLevel: self.featureLevel(of: status.group.rawValue, in: state), isFenced: status.isFenced,
                 lastTerm: status.lastTerm.rawValue, lastIndex: status.lastIndex.rawValue,
                 forgottenPlacement: self.forgottenPlacement(of: status.group, in: state),
-                hasDiverged: status.hasDiverged)
+                hasDiverged: status.hasDiverged, leadsAlone: status.isLeader && status.mode != .both)
         }
     }
 
@@ -203,6 +203,7 @@ package final class FederationService: Sendable {
             try await core.admitToFederation(call: &call)
             try self.requireSelf(node)
             call.record.effect = .federation(.draining(node: node))
+            try await self.awaitBothRegions(in: context)
             self.startDrain()
         }
     }
@@ -268,4 +269,6 @@ package struct GroupCondition: Hashable, Sendable {
     /// The name that the replica has for its placement, if the directory does not know the group.
     package var forgottenPlacement = ""
     package var hasDiverged = false
+    /// Whether this node leads, and its region commits without the other one.
+    package var leadsAlone = false
 }

@@ -97,7 +97,7 @@ extension FuzzedDecoder {
         + DocumentDecoders.all + NetworkDecoders.all + RequestDecoders.all + BackupDecoders.all + KeyFormatDecoders.all
         + CacheDecoders.all
         + StreamDecoders.all + AWSDecoders.all + VaultDecoders.all + KubernetesDecoders.all + TTLVDecoders.all
-        + KMIPDecoders.all + TraceDecoders.all + EnrollmentDecoders.all
+        + KMIPDecoders.all + TraceDecoders.all + EnrollmentDecoders.all + RegionDecoders.all
 
     /// The decoder of this name, those that are wrong on purpose among them.
     package static func named(_ name: String) -> FuzzedDecoder? { (all + mistaken).first { $0.name == name } }

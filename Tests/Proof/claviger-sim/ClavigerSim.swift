@@ -9,7 +9,7 @@ struct ClavigerSim: AsyncParsableCommand {
         version: ProgramVersion.line(of: "claviger-sim"),
         subcommands: [
             ConformanceCommand.self, RunCommand.self, ReplayCommand.self, ShrinkCommand.self, PinCommand.self,
-            CheckHistoryCommand.self, CrashCommand.self, BitrotCommand.self, MutantsCommand.self,
+            CheckHistoryCommand.self, CrashCommand.self, BitrotCommand.self, MutantsCommand.self, ModelCommand.self,
         ])
 
     static func main() async { await Program().run(Self.self) }

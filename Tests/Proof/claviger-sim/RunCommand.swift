@@ -89,6 +89,11 @@ struct PlanOptions: ParsableArguments {
     @Option(help: "Faults instead of the seed's, with commas between them, or none.", transform: Faults.init(parsing:))
     var faults: Faults?
 
+    @Option(
+        name: .customLong("with"), help: "Faults beside the seed's, with commas between them.",
+        transform: Faults.init(parsing:))
+    var added: Faults?
+
     @Option(help: "How many clients instead of the seed's number.") var clients: Int?
 
     @Option(
@@ -111,11 +116,13 @@ struct PlanOptions: ParsableArguments {
 
     /// The plan of a seed with what replaces parts of it. Throws `ValidationError` where that makes no federation.
     func plan(of seed: UInt64) throws -> SimulationPlan {
+        let own = SimulationPlan(seed: seed)
+        let chosen = added.map { (faults ?? own.faults).adding($0) } ?? faults
         let changes = PlanChanges(
-            faults: faults, clients: clients, placements: placements, nodes: nodes, trouble: trouble, luck: luck,
+            faults: chosen, clients: clients, placements: placements, nodes: nodes, trouble: trouble, luck: luck,
             stores: store)
         do {
-            return try SimulationPlan(seed: seed).changed(by: changes)
+            return try own.changed(by: changes)
         } catch {
             throw ValidationError(error.description)
         }

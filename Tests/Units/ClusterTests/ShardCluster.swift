@@ -14,6 +14,9 @@ final class RecordingOutbox: ShardOutbox {
 
 /// Stores `key=value` and gives back what stood there before. A write to `poison` halts the group.
 final class NotesMachine: ReplicatedStateMachine {
+    /// Until it is applied, this write names a later witness.
+    static let newWitness = "witness=new"
+
     var compactionLimit: LogIndex?
     var release: BackgroundWork?
     var hasOwnWrites = false
@@ -33,6 +36,10 @@ final class NotesMachine: ReplicatedStateMachine {
     func takeRelease() -> BackgroundWork? { release.take() }
     func didLoad(_ table: any TableReader, at position: LogPosition) {}
     func wouldLoseWrites(to table: any TableReader) -> Bool { hasOwnWrites }
+    func witnessLineage(after commands: [LoggedCommand]) -> WitnessLineage? {
+        let isNew = commands.contains { $0.payload == Array(Self.newWitness.utf8) }
+        return WitnessLineage(origin: 1, recovery: isNew ? 1 : 0)
+    }
     func makeLoader() -> (any TableLoader)? { NotesLoader() }
     func didLoad(_ table: any TableReader, at position: LogPosition, readBy loader: any TableLoader) {
         rowsFromLoader = (loader as? NotesLoader)?.rowCount.value

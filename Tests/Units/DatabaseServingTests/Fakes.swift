@@ -40,6 +40,7 @@ final class World: Sendable {
         var missingRights: [MissingRight] = []
         var isLockTaken = false
         var isReplica = false
+        var isInOneRegion = false
         var prefix = accountPrefix
         /// The answers to the next requests for work. The last one repeats.
         var work: [[Claviger_V1_DatabaseWork]] = [[]]
@@ -128,6 +129,8 @@ extension World: SecretStore {
     }
 
     func forgetWrites() {}
+
+    func isInOneRegion() async -> Bool { state.isInOneRegion }
 }
 
 private final class FakeSession: DatabaseSession {

@@ -71,6 +71,25 @@ import Testing
         #expect(pause == 60_000)
     }
 
+    @Test("A due rotation waits while one region is alone, also at the first look", arguments: [true, false])
+    func regionAlone(hasRecord: Bool) async throws {
+        startWithDueLogin()
+        if hasRecord { store(#"{"server":"","since":0,"inUse":"a"}"#, at: rule.pendingSecret) }
+        world.state.isInOneRegion = true
+        let pause = try await worker.attend(to: rule)
+        #expect(world.state.accounts == ["a": "first", "b": "older"])
+        #expect(pause == 60_000)
+    }
+
+    @Test("A login that does not work is replaced even while one region is alone") func brokenWhileAlone() async throws
+    {
+        startWithDueLogin()
+        world.state.accounts["a"] = "restored"
+        world.state.isInOneRegion = true
+        _ = try await worker.attend(to: rule)
+        try expectPublishedLoginWorks()
+    }
+
     @Test("After a death at any step the published login works, and a successor finishes", arguments: steps)
     func death(step: String) async throws {
         startWithDueLogin()

@@ -14,6 +14,9 @@ struct MembershipTests {
             ],
             context: [0]),
         MembershipChange(transition: .jointImplicit),
+        MembershipChange(changes: [.init(.addVoter, ReplicaID(3))], regions: []),
+        MembershipChange(
+            changes: [.init(.addVoter, ReplicaID(3))], regions: Membership(layout: "aba").regions, context: [4]),
     ]
 
     @Test("A change survives its encoding", arguments: changes)

@@ -125,7 +125,7 @@ struct TopologyErrorsTests {
             "placements.eu.replicas: 3 replicas cannot be placed: only 2 regions are in EU", on: "  eu: {"),
         Mistake(
             "jurisdictions: [EU], replicas: 3", "jurisdictions: [EU, US], replicas: 4",
-            "placements.eu.replicas: 4 is neither 3 nor 5"),
+            "placements.eu.replicas: 4 is neither 3 nor 5, nor 2 or 6 in two regions"),
         Mistake(
             "replicas: 3, leaderPreference: [eu-west, eu-central], survive: region",
             "replicas: 5, leaderPreference: [eu-west, eu-central], survive: node",

@@ -1,4 +1,5 @@
 import Files
+import Sovereignty
 import TestSupport
 import Testing
 import Verification
@@ -49,6 +50,8 @@ private struct AlertState: Sendable {
             for node in 0..<3 { federation.changeReplicas(of: node) { $0.leader = "" } }
         },
         AlertState("RivalLeaders", "!= min", .history) { $0.changeReplicas(of: 2) { $0.leader = "n2" } },
+        AlertState("RegionAlone", "== 1", .regions) { $0.groups[1].witness = WitnessFacts(.alone("a")) },
+        AlertState("NoFailover", "== 0", .regions) { $0.groups[1].witness = WitnessFacts(.noFailover) },
         AlertState("PlacementNotServing", "> 0", .serving) { federation in
             for node in 0..<3 { federation.nodes[node].facts.placements[0].service = .excluded }
         },
@@ -103,6 +106,9 @@ private struct AlertState: Sendable {
             $0.placements[0].departures = [.init(check: "tooFewHolders", meaning: "too few", count: 1)]
         },
         atNode("PrincipalFlagged", "> 0", .anomaly) { $0.placements[0].flaggedPrincipals = 1 },
+        AlertState("UnsharedWrites", "> 0", .backup) { federation in
+            for node in 0..<3 { federation.nodes[node].facts.placements[0].unsharedWrites = 1 }
+        },
         AlertState("LeaseRunningOut", "< 0.5", .partner) { federation in
             var partner = PartnerFacts("bank")
             partner.heldLeases = [.init(end: SampleFederation.hour - 1, length: 2 * SampleFederation.hour)]

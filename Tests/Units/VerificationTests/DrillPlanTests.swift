@@ -1,4 +1,5 @@
 import Files
+import Sovereignty
 import Testing
 import Verification
 
@@ -46,6 +47,26 @@ struct DrillPlanTests {
     @Test func `nothing to be lost, nothing to be seen`() {
         #expect(throws: LocatedError.self) { try Self.plan("mars") }
         #expect(throws: LocatedError.self) { try Self.plan("eu-west", holders: ["b", "c"]) }
+    }
+
+    @Test func `one of two regions may leave only while both are on record, and the directory stays`() throws {
+        func objections(_ mode: RegionMode, losing target: DrillPlan.Target = .region("a"), witnesses: [String])
+            throws -> [String]
+        {
+            let nodes = [("a1", "a"), ("a2", "a"), ("b1", "b"), ("w1", "w")].map { name, region in
+                DrillPlan.Node(name: name, region: region, cloud: region == "w" ? "gcp" : "aws")
+            }
+            let placement = DrillPlan.Placement(name: "eu", holders: ["a1", "b1"], mode: mode)
+            return try DrillPlan(target, nodes: nodes, placements: [placement], directoryVoters: witnesses).objections
+        }
+        let spread = ["a1", "b1", "w1"]
+        let crowded = try objections(.both, witnesses: ["a1", "a2", "w1"])
+        let oneCloud = try objections(.both, losing: .cloud("aws"), witnesses: ["w1"])
+        #expect(try objections(.both, witnesses: spread).isEmpty)
+        #expect(try objections(.noFailover, witnesses: spread) == ["placement eu: no region may go on alone"])
+        #expect(try objections(.alone("b"), witnesses: spread) == ["placement eu: alone in b"])
+        #expect(crowded == ["the directory: 1 of 3 voters would remain, which is not a majority"])
+        #expect(oneCloud == ["placement eu: 0 of 2 holders would remain, which is not a majority"])
     }
 
     @Test func `a cloud takes all its regions, and the directory needs a majority too`() throws {

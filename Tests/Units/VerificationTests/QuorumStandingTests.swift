@@ -43,6 +43,16 @@ import Verification
         #expect(empty == ["the node is in no group yet"])
     }
 
+    @Test func `a voter in two regions counts only once its region may go on, and a non-voter waits for nothing`() {
+        let voter = reasons { $0.groups[1].awaitsBothRegions = true }
+        let nonVoter = reasons { standing in
+            standing.groups[1].awaitsBothRegions = true
+            standing.groups[1].duty = .exempt
+        }
+        #expect(voter == ["the directory has not recorded yet that this region has every write of placement eu"])
+        #expect(nonVoter == [])
+    }
+
     @Test func `a placement that was never founded blocks nothing, unless the node may have missed that`() {
         var unfounded = QuorumStanding.Group(placement: "new", duty: .voter, age: nil)
         unfounded.isUnfounded = true

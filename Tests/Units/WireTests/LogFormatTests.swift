@@ -24,6 +24,26 @@ struct LogFormatTests {
                 == "0a09818004818008" + "81800c" + "1203828010" + "1a03818004" + "2203818014" + "2801")
     }
 
+    @Test("Regions follow the released fields, and must share the voters of their half out")
+    func regions() throws {
+        let voters = [ReplicaID(1), ReplicaID(2)]
+        var members = Membership(voters: voters, votersOutgoing: voters)
+        members.regions = [RegionVoters("a", voters: [voters[0]]), RegionVoters("b", voters: [voters[1]])]
+        members.regionsOutgoing = [RegionVoters("a", voters: [voters[0]]), RegionVoters("c", voters: [voters[1]])]
+        let bytes = try members.wireBytes()
+        let fields = [
+            "0a020102", "1a020102", "32060a0161120101", "32060a0162120102", "3a060a0161120101", "3a060a0163120102",
+        ]
+        #expect(Hexadecimal.encode(bytes) == fields.joined())
+        #expect(try Membership(wireBytes: bytes) == members)
+
+        let misfit = WireError.inconsistent("the regions do not fit the voters")
+        let withoutLastRegion = Array(bytes.dropLast(8))
+        #expect(throws: misfit) { try Membership(wireBytes: withoutLastRegion) }
+        members.regions.removeLast()
+        #expect(throws: misfit) { try members.wireBytes() }
+    }
+
     @Test(
         "Lists that are unsorted, repeated or hold none are refused",
         arguments: [[2, 1], [1, 1], [0, 1]] as [[UInt64]])

@@ -75,6 +75,18 @@ _REGION_HEADLINE = Statement(
     "Writes paused for {writesBack}, and Encrypt and Decrypt for at most {anyCryptoGap}.", "region-loss-leader"
 )
 
+_LOST_HALVES = "two-regions-loss* two-regions-disk-full"
+_TWO_REGIONS: Cells = {
+    "two-regions": [
+        Statement(f"After the loss of a region: {_LATER_GAPS}", _LOST_HALVES),
+        Statement("With a link that fails: write gap {writesBack}.", "two-regions-apart two-regions-flapping"),
+        Statement("In rolling restarts: write gap {writesBack}.", "two-regions-rolling-restart"),
+        Statement(
+            "The other rows held without a violation.", "two-regions-unchanged two-regions-witness-* two-regions-outdated"
+        ),
+    ]
+}
+
 _DISKS: Cells = {
     "r9": [Statement("Write gap {writesBack}. First crypto call answered after {firstCrypto}.", "power-loss*")],
     "r10": [Statement("First write refused after {refusalAfterFull}.", "disk-full-*")],
@@ -151,6 +163,7 @@ _HEADLINES = {"regions": [_cell("region-headline", [_REGION_HEADLINE], README)]}
 _TABLES = [
     ("nodes", 24, _NODES),
     ("regions", 13, _REGIONS),
+    ("two-regions", 8, _TWO_REGIONS),
     ("disks", 5, _DISKS),
     ("changes", 7, _CHANGES),
     ("load", 1.5, _LOAD),

@@ -59,8 +59,11 @@ package actor RotationWorker {
         let published = try PublishedLogin(await store.read(rule.secret), of: rule)
         try record.follow(published, of: rule)
         let dueAt = record.dueAt(published, by: rule)
-        if RotationSteps.now < dueAt, record.bytes == stored, let login = published.login, try driver.accepts(login) {
-            return pause(until: dueAt)
+        // A password that only one region has would be lost with that region, and the old one still works.
+        let isPutOff = RotationSteps.now >= dueAt ? await store.isInOneRegion() : false
+        let mayWait = isPutOff ? record.pending == nil : RotationSteps.now < dueAt && record.bytes == stored
+        if mayWait, let login = published.login, try driver.accepts(login) {
+            return isPutOff ? Self.checkInterval : pause(until: dueAt)
         }
         // Another program that has the lock is doing the same.
         guard let outcome = try await look(at: rule, on: .schedule) else { return 0 }

@@ -27,6 +27,8 @@ package protocol SecretStore: Sendable {
     func write(_ value: [UInt8], to path: String, replacing version: UInt64) async throws(ClientError) -> StoredSecret
     /// Lets reads do without the earlier writes, for which they would wait in vain after a restore.
     func forgetWrites()
+    /// Whether one of the placement's two regions is known to work alone.
+    func isInOneRegion() async -> Bool
 }
 
 extension SecretStore {

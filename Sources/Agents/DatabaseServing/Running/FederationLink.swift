@@ -60,6 +60,12 @@ struct FederationLink: LeaseSource, SecretStore {
 
     // MARK: - Secrets
 
+    func isInOneRegion() async -> Bool {
+        let name = configuration.tenant.prefix { $0 != "/" }
+        let placement = try? await client.describeFederation().placements.first { $0.name == name }
+        return placement?.twoRegions.aloneIn.isEmpty == false
+    }
+
     func read(_ path: String, version: UInt64) async throws(ClientError) -> StoredSecret {
         do throws(ClientError) {
             let reply = try await client.getSecret("\(configuration.tenant)/\(path)", version: version)

@@ -189,6 +189,20 @@ package final class ClusterNode: Sendable {
         if let error { throw error }
     }
 
+    /// Has the replica stand for its region alone, with the witness's grant. Returns whether it does.
+    package func goAlone(in group: GroupID, by grant: AloneGrant) async -> Bool {
+        await withCheckedContinuation { continuation in
+            shards[group].post(.goAlone(group, grant) { continuation.resume(returning: $0) })
+        }
+    }
+
+    /// Has the leader of both regions stand again in a higher term. Returns whether it does.
+    package func standAgain(in group: GroupID, term: Term) async -> Bool {
+        await withCheckedContinuation { continuation in
+            shards[group].post(.standAgain(group, term) { continuation.resume(returning: $0) })
+        }
+    }
+
     /// Has every replica compare the digest of its rows with this leader's. Returns the digest they agree on.
     package func verifyDigests(of group: GroupID, timeout: Duration) async throws(ClusterError) -> [UInt8] {
         let applied = try await shards[group].ask { .verifyDigests(group, deadline: timeout.fromNow, $0) }

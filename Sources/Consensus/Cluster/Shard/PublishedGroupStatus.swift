@@ -34,6 +34,8 @@ package final class PublishedGroupStatus: Sendable {
     private let stoppedValue = Atomic<Bool>(false)
     private let fencedValue = Atomic<Bool>(false)
     private let divergedValue = Atomic<Bool>(false)
+    private let regionsValue = Atomic<Bool>(false)
+    private let wishValue = Atomic<Bool>(false)
 
     package init(group: GroupID) { self.group = group }
 
@@ -54,6 +56,10 @@ package final class PublishedGroupStatus: Sendable {
     package var isFenced: Bool { fencedValue.load(ordering: .relaxed) }
     /// Stopped with its log and rows intact, because they contradict those of its leader.
     package var hasDiverged: Bool { divergedValue.load(ordering: .relaxed) }
+    /// Whether the voters are in two regions, each with a majority of its own.
+    package var hasRegions: Bool { regionsValue.load(ordering: .relaxed) }
+    /// Whether the replica waits for a grant of the witness.
+    package var wantsToGoAlone: Bool { wishValue.load(ordering: .relaxed) }
 
     func publish(leader: ReplicaID, term: Term, commit: LogIndex, last: LogIndex, isLeader: Bool) {
         leaderValue.store(leader.rawValue, ordering: .relaxed)
@@ -64,6 +70,11 @@ package final class PublishedGroupStatus: Sendable {
     }
 
     func publish(vote: Vote) { voteValue.store(vote.rawValue, ordering: .relaxed) }
+
+    func publish(hasRegions: Bool, wantsToGoAlone: Bool) {
+        regionsValue.store(hasRegions, ordering: .relaxed)
+        wishValue.store(wantsToGoAlone, ordering: .relaxed)
+    }
 
     func publish(applied: LogIndex) { appliedValue.store(applied.rawValue, ordering: .releasing) }
 

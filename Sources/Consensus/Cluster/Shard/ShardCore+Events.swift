@@ -36,6 +36,12 @@ extension ShardCore {
         case .transferLeadership(let id, let target, let completion):
             let error = transfer(id, to: target)
             effects.completions.append { completion(error) }
+        case .goAlone(let id, let grant, let completion):
+            let hasStood = goAlone(id, by: grant)
+            effects.completions.append { completion(hasStood) }
+        case .standAgain(let id, let term, let completion):
+            let hasStood = standAgain(id, in: term)
+            effects.completions.append { completion(hasStood) }
         case .snapshotSent(let id, let replica, let succeeded):
             guard let group = group(id) else { return }
             group.sendingSnapshots.removeAll { $0 == replica }
@@ -171,6 +177,7 @@ extension ShardCore {
     private func found(_ replica: ReplicaID) {
         connected.removeAll { $0.sharesNode(with: replica) }
         connected.append(replica)
+        disconnected.removeAll { $0.replica.sharesNode(with: replica) }
         for group in groups {
             group.refusals.forget(replica)
             group.forgetAnswer(of: replica)
@@ -181,6 +188,7 @@ extension ShardCore {
     /// A peer's connection ended. If its process died and it led, nobody need wait for the election timeout.
     private func lost(_ replica: ReplicaID, died: Bool) {
         connected.removeAll { $0 == replica }
+        if !disconnected.contains(where: { $0.replica == replica }) { disconnected.append((replica, now)) }
         for group in groups where group.stopped == nil {
             if group.isLeader {
                 guard group.isMember(replica) else { continue }
@@ -208,6 +216,9 @@ extension ShardCore {
         }
         guard target == configuration.replica || group.hasAnswered(target) else {
             return .refused("replica \(target.rawValue) has not answered since it connected")
+        }
+        guard canSucceed(target, in: group) else {
+            return .refused("the region of replica \(target.rawValue) has not caught up with the one that is alone")
         }
         group.core.transferLeadership(to: target)
         return nil

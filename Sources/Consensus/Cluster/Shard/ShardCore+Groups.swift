@@ -139,6 +139,12 @@ package struct GroupStatus: Hashable, Sendable {
     package var stopped: String?
     package var isFenced: Bool
     package var hasDiverged: Bool
+    /// Of this replica's candidacy or leadership.
+    package var mode: QuorumMode
+    /// Whether it leads, and a quorum of its mode has an entry of its term.
+    package var hasCommittedInTerm: Bool
+    /// Set while the replica wants its region to go alone, and its log names a witness.
+    package var aloneRequest: AloneRequest?
 
     init(_ group: ShardGroup, isActive: (ReplicaID) -> Bool) {
         self.group = group.id
@@ -151,6 +157,9 @@ package struct GroupStatus: Hashable, Sendable {
         isFenced = group.isFenced
         hasDiverged = group.hasDiverged
         isLeader = group.isLeader
+        mode = group.core.mode
+        hasCommittedInTerm = group.core.hasCommittedInTerm
+        aloneRequest = group.modeTimer.wish?.request
         membership = group.core.membership
         matches = group.core.status.progress.map {
             ReplicaMatch(replica: $0.replica, match: $0.match, isActive: isActive($0.replica))

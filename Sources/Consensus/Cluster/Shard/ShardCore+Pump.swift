@@ -155,6 +155,7 @@ extension ShardCore {
         group.knownTerm = term
         group.candidacyAt = nil
         group.forgetHeard()
+        group.modeTimer.beginTerm(at: now)
         group.refusals.forget(leader)
         effects.notices.append(.leaderChanged(group.id, term, leader))
         // What was handed to an earlier leader may or may not survive: the caller repeats it under the same idempotency

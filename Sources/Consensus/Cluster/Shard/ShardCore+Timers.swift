@@ -4,7 +4,7 @@ import Storage
 import Wire
 
 extension ShardCore {
-    /// What is due by the clock: candidacies after a crash, commit notices, read rounds.
+    /// What is due by the clock: candidacies after a crash, commit notices, read rounds, going alone.
     func runTimers() {
         for group in touched.groups where group.stopped == nil {
             if let due = group.candidacyAt, now >= due {
@@ -17,6 +17,7 @@ extension ShardCore {
                 }
             }
             beginReadRounds(group)
+            if group.hasRegions { judgeGoingAlone(group) }
         }
     }
 
@@ -92,6 +93,7 @@ extension ShardCore {
         let slow = slowPace()
         for group in groups where group.stopped == nil && group.isLeader {
             judgeHandover(of: group)
+            if group.core.mode != .both, returnIfDue(group) { continue }
             if isDraining || space != .good {
                 if let target = bestSuccessor(of: group) { handOver(group, to: target) }
             } else if let slow {
@@ -143,6 +145,7 @@ extension ShardCore {
             .filter {
                 $0.replica != configuration.replica && voters.contains($0.replica)
                     && isActive($0.replica, in: group) && group.hasAnswered($0.replica)
+                    && canSucceed($0.replica, in: group)
             }
             .sorted { ($0.match, $1.replica) > ($1.match, $0.replica) }
             .filter { $0.match >= group.core.commitIndex }

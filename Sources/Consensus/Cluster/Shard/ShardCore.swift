@@ -25,6 +25,8 @@ package final class ShardCore<Outbox: ShardOutbox> {
     var beatAnswers = OutgoingFrames()
     /// Peers with a connection.
     var connected: [ReplicaID] = []
+    /// Peers whose connection has ended, and when, unless they have connected since.
+    var disconnected: [(replica: ReplicaID, at: UInt64)] = []
     /// Of each peer the stamp of its last node heartbeat.
     var stamps: [(replica: ReplicaID, stamp: NodeHeartbeat.Stamp)] = []
     var sequence: UInt64 = 0

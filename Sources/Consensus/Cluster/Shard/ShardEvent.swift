@@ -24,6 +24,9 @@ package enum ShardEvent {
     case read(GroupID, deadline: UInt64, ReadCompletion)
     case waitApplied(GroupID, LogIndex, deadline: UInt64, ReadCompletion)
     case transferLeadership(GroupID, to: ReplicaID?, @Sendable (ClusterError?) -> Void)
+    /// The completions of these two are told whether the replica has stood for election.
+    case goAlone(GroupID, AloneGrant, @Sendable (Bool) -> Void)
+    case standAgain(GroupID, Term, @Sendable (Bool) -> Void)
     case forceSoleMember(GroupID, HistoryStart, @Sendable (Result<LogPosition, ClusterError>) -> Void)
     /// Stops every group for this reason, also after a restart.
     case fence(String)

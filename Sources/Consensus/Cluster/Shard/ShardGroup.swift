@@ -19,6 +19,7 @@ final class ShardGroup {
 
     var quiescence = Quiescence()
     var commitNotices = CommitNotices()
+    var modeTimer = ModeTimer()
 
     /// Commands of this turn, which go to consensus together.
     var queued: [PendingProposal] = []
@@ -64,7 +65,11 @@ final class ShardGroup {
     var knownLeader = ReplicaID.none
     var knownTerm = Term.zero
     /// What watchers were last told of.
-    private var told = (leader: ReplicaID.none, term: Term.zero, applied: LogIndex.zero, isStopped: false)
+    private var told = (
+        leader: ReplicaID.none, term: Term.zero, applied: LogIndex.zero, isStopped: false, wantsToGoAlone: false
+    )
+    /// Whether the members had regions at the end of the last turn. Other groups skip all that concerns modes.
+    private(set) var hasRegions = false
 
     init(
         id: GroupID, core: RaftCore, machine: any ReplicatedStateMachine, applied: LogPosition,
@@ -104,8 +109,13 @@ final class ShardGroup {
     func publish() -> Bool {
         let now = core.summary()
         published.publish(leader: now.leader, term: now.term, commit: now.commit, last: now.last, isLeader: isLeader)
-        published.publish(vote: PublishedGroupStatus.Vote(of: core.replica, among: core.membership))
-        let present = (now.leader, now.term, applied.index, stopped != nil)
+        let members = core.membership
+        published.publish(vote: PublishedGroupStatus.Vote(of: core.replica, among: members))
+        hasRegions = members.hasRegions
+        if !hasRegions { modeTimer.wish = nil }
+        let wantsToGoAlone = modeTimer.wish != nil
+        published.publish(hasRegions: hasRegions, wantsToGoAlone: wantsToGoAlone)
+        let present = (now.leader, now.term, applied.index, stopped != nil, wantsToGoAlone)
         defer { told = present }
         return told != present
     }

@@ -64,8 +64,7 @@ extension SnapshotOffer {
             bytes.append(bigEndian: UInt64(list.count))
             for replica in list { bytes.append(bigEndian: replica.rawValue) }
         }
-        bytes.append(members.autoLeave ? 1 : 0)
-        return bytes
+        return bytes + [members.flags] + members.encodedRegions
     }
 
     /// Reads an offer. What consensus and store rely on holds for every one that comes out: numbers far from overflow,
@@ -98,9 +97,9 @@ extension SnapshotOffer {
         var membership = Membership(
             voters: try replicas(), learners: try replicas(), votersOutgoing: try replicas(),
             learnersNext: try replicas())
-        let leave = try run(1)
-        guard offset == bytes.count, leave[0] <= 1 else { throw Self.malformed }
-        membership.autoLeave = leave == [1]
+        let flags = try run(1)[0]
+        var rest = ByteReader(Array(bytes[offset...]))
+        guard membership.complete(flags: flags, from: &rest), rest.isAtEnd else { throw Self.malformed }
         descriptor = SnapshotDescriptor(
             metadata: SnapshotMetadata(position: position, membership: membership), identifier: identifier,
             totalBytes: totalBytes, totalRows: totalRows, checksum: checksum)
@@ -115,7 +114,7 @@ extension SnapshotOffer {
         let counters = [group.rawValue, from.rawValue, to.rawValue, term.rawValue, position.index.rawValue]
         guard descriptor.identifier.count == 16, descriptor.checksum.count == 32,
             counters.allSatisfy({ $0 > 0 && $0 <= WireLimits.largestCounter }),
-            position.term <= term
+            position.term <= term, members.areRegionsValid
         else { throw Self.malformed }
         for list in [members.voters, members.learners, members.votersOutgoing, members.learnersNext] {
             guard list.count <= SnapshotWire.members, list.first.map({ $0 > .none }) ?? true,

@@ -29,16 +29,13 @@ extension RaftCore {
     }
 
     private mutating func campaign(_ kind: CampaignKind) {
-        let request: MessageKind
-        let answer: MessageKind
-        let requestTerm: Term
-        if kind == .preVote {
-            becomePreCandidate()
-            (request, answer, requestTerm) = (.preVote, .preVoteResponse, term.next)
-        } else {
-            becomeCandidate()
-            (request, answer, requestTerm) = (.vote, .voteResponse, term)
-        }
+        if kind == .preVote { becomePreCandidate() } else { becomeCandidate(in: term.next) }
+        requestVotes(kind)
+    }
+
+    mutating func requestVotes(_ kind: CampaignKind) {
+        let (request, answer, requestTerm): (MessageKind, MessageKind, Term) =
+            kind == .preVote ? (.preVote, .preVoteResponse, term.next) : (.vote, .voteResponse, term)
         let last = log.lastPosition
         for voter in membership.allVoters {
             if voter == replica {
@@ -53,8 +50,8 @@ extension RaftCore {
         }
     }
 
-    private mutating func becomeCandidate() {
-        reset(term: term.next)
+    mutating func becomeCandidate(in newTerm: Term) {
+        reset(term: newTerm)
         vote = replica
         role = .candidate
     }
@@ -62,11 +59,15 @@ extension RaftCore {
     private mutating func becomePreCandidate() {
         ballots.reset()
         leader = .none
+        // A grant counts for one term.
+        mode = .both
         role = .preCandidate
     }
 
     private mutating func becomeLeader() {
+        let won = Candidacy(mode, term: term, opening: opening)
         reset(term: term)
+        mode = won.mode
         leader = replica
         role = .leader
         if let own = progress.index(of: replica) {
@@ -76,7 +77,7 @@ extension RaftCore {
         // The log may hold a change that is not applied. Waiting for all of it is cheaper than looking.
         pendingConfigurationIndex = log.lastIndex
         // An entry of its own term lets a leader commit those before it (Raft paper, section 5.4.2).
-        appendToLog([LogEntry()])
+        appendToLog([LogEntry(payload: won.opening)])
     }
 
     mutating func stepCandidate(_ message: Message) throws(StepRejection) {
@@ -92,7 +93,7 @@ extension RaftCore {
 
     private mutating func count(_ message: Message) {
         ballots.record(message.from, granted: !message.reject)
-        switch membership.quorum.outcome({ ballots.vote(of: $0) }) {
+        switch activeQuorum.outcome({ ballots.vote(of: $0) }) {
         case .pending: break
         case .lost: becomeFollower(term: term, leader: .none)
         case .won where role == .preCandidate: campaign(.election)
@@ -104,7 +105,7 @@ extension RaftCore {
 
     /// A leader that has not heard from a quorum since the last check steps down: another one may lead already.
     mutating func checkQuorum() {
-        let outcome = membership.quorum.outcome { replica in
+        let outcome = activeQuorum.outcome { replica in
             guard let row = progress[replica], !row.isLearner else { return nil }
             return row.recentActive
         }

@@ -10,6 +10,10 @@ package struct Membership: Hashable, Sendable {
     package var learnersNext: [ReplicaID]
     /// Whether the leader leaves the joint configuration by itself.
     package var autoLeave: Bool
+    /// Empty, or the two regions of `voters`. Each must then have a majority of its own.
+    package var regions: [RegionVoters] = []
+    /// The same for `votersOutgoing`.
+    package var regionsOutgoing: [RegionVoters] = []
 
     package init(
         voters: [ReplicaID] = [], learners: [ReplicaID] = [], votersOutgoing: [ReplicaID] = [],
@@ -46,7 +50,7 @@ extension Membership {
         guard
             lists.allSatisfy({ $0.isStrictlySorted }),
             replicas.allSatisfy({ $0 != .none && !$0.isStorageThread }),
-            !voters.isEmpty,
+            !voters.isEmpty, areRegionsValid,
             learners.allSatisfy({ !voters.contains($0) && !votersOutgoing.contains($0) }),
             learnersNext.allSatisfy({ votersOutgoing.contains($0) && !voters.contains($0) })
         else { return false }
@@ -55,7 +59,7 @@ extension Membership {
 }
 
 extension Array where Element == ReplicaID {
-    fileprivate var isStrictlySorted: Bool { zip(self, dropFirst()).allSatisfy { $0 < $1 } }
+    var isStrictlySorted: Bool { zip(self, dropFirst()).allSatisfy { $0 < $1 } }
 
     mutating func insertSorted(_ replica: ReplicaID) {
         let place = firstIndex { $0 >= replica } ?? count

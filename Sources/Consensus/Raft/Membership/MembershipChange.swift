@@ -44,11 +44,16 @@ package struct MembershipChange: Hashable, Sendable {
     package var changes: [Change]
     /// Opaque to consensus.
     package var context: [UInt8]
+    /// The regions of the voters afterwards, or none. Nil keeps the present ones, and then their voters must stay.
+    package var regions: [RegionVoters]?
 
-    package init(transition: Transition = .auto, changes: [Change] = [], context: [UInt8] = []) {
+    package init(
+        transition: Transition = .auto, changes: [Change] = [], regions: [RegionVoters]? = nil, context: [UInt8] = []
+    ) {
         form = .joint
         self.transition = transition
         self.changes = changes
+        self.regions = regions
         self.context = context
     }
 
@@ -69,7 +74,8 @@ package struct MembershipChange: Hashable, Sendable {
 
     /// Nil when the change is made in one step, else whether the joint configuration is left automatically.
     package var entersJointWithAutoLeave: Bool? {
-        guard transition != .auto || changes.count > 1 else { return nil }
+        // One voter more or less can change a region's majority entirely.
+        guard transition != .auto || changes.count > 1 || regions != nil else { return nil }
         return transition != .jointExplicit
     }
 }

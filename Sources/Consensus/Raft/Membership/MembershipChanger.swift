@@ -6,6 +6,7 @@ package enum MembershipChangeError: Error, Hashable, Sendable {
     case simpleChangeInJoint
     case moreThanOneVoterChanged
     case removedAllVoters
+    case regionsDoNotFitVoters
 }
 
 /// Works out the configuration after a change, with the progress of its replicas. After a throw its content is of no
@@ -35,7 +36,7 @@ package struct MembershipChanger {
         if change.leavesJoint {
             try leaveJoint()
         } else if let autoLeave = change.entersJointWithAutoLeave {
-            try enterJoint(autoLeave: autoLeave, change.changes)
+            try enterJoint(autoLeave: autoLeave, change.changes, regions: change.regions)
         } else {
             try simple(change.changes)
         }
@@ -53,11 +54,13 @@ package struct MembershipChanger {
 
     /// Keeps the present voters as the outgoing half and makes the changes to the incoming one.
     package mutating func enterJoint(
-        autoLeave: Bool, _ changes: [MembershipChange.Change]
+        autoLeave: Bool, _ changes: [MembershipChange.Change], regions: [RegionVoters]? = nil
     ) throws(MembershipChangeError) {
         guard !membership.isJoint else { throw .alreadyJoint }
         guard !membership.voters.isEmpty else { throw .noVotersToMakeJoint }
         membership.votersOutgoing = membership.voters
+        membership.regionsOutgoing = membership.regions
+        membership.regions = regions ?? membership.regions
         try make(changes)
         membership.autoLeave = autoLeave
     }
@@ -75,6 +78,7 @@ package struct MembershipChanger {
             progress.remove(replica, lastIndex: lastIndex)
         }
         membership.votersOutgoing = []
+        membership.regionsOutgoing = []
         membership.autoLeave = false
     }
 
@@ -90,6 +94,7 @@ package struct MembershipChanger {
             }
         }
         guard !membership.voters.isEmpty else { throw .removedAllVoters }
+        guard membership.areRegionsValid else { throw .regionsDoNotFitVoters }
     }
 
     private mutating func makeVoter(_ replica: ReplicaID) {

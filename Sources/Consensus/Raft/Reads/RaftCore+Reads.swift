@@ -21,9 +21,7 @@ extension RaftCore {
     }
 
     private mutating func startRead(_ request: Message) {
-        if membership.quorum == JointQuorum(incoming: MajorityQuorum([replica]))
-            || configuration.readOnly == .leaseBased
-        {
+        if activeQuorum == JointQuorum(incoming: MajorityQuorum([replica])) || configuration.readOnly == .leaseBased {
             return answer(request, at: log.committed)
         }
         reads.add(request, at: log.committed)
@@ -34,7 +32,7 @@ extension RaftCore {
 
     /// Answers every read that a quorum has confirmed by now.
     mutating func answerConfirmedReads() {
-        for read in reads.takeConfirmed(by: membership.quorum) { answer(read.request, at: read.index) }
+        for read in reads.takeConfirmed(by: activeQuorum) { answer(read.request, at: read.index) }
     }
 
     private mutating func answer(_ request: Message, at index: LogIndex) {

@@ -15,6 +15,8 @@ extension RaftCore {
             var forwarded = message
             forwarded.to = leader
             send(forwarded)
+        case .timeoutNow where message.context == Message.aloneContext:
+            isOrderedToGoAlone = true
         case .timeoutNow:
             startElection(.transfer)
         case .readIndexResponse:

@@ -59,14 +59,14 @@ extension RaftCore {
         guard isOther else { return }
         while sendAppend(row, evenIfEmpty: false) {}
         if message.from == leadTransferee, progress.rows[row].match == log.lastIndex {
-            send(Message(kind: .timeoutNow, to: message.from))
+            orderTakeover(by: message.from)
         }
     }
 
     /// Commits what a quorum has, if it is of this term. True when the commit index moved.
     mutating func maybeCommit() -> Bool {
-        let agreed = membership.quorum.agreed { progress[$0]?.match.rawValue }
-        return log.maybeCommit(LogPosition(term: term, index: LogIndex(agreed)))
+        let agreed = acknowledged(in: mode)
+        return log.maybeCommit(LogPosition(term: term, index: agreed))
     }
 
     // MARK: Other answers
@@ -89,7 +89,7 @@ extension RaftCore {
         electionElapsed = 0
         leadTransferee = target
         if progress.rows[row].match == log.lastIndex {
-            send(Message(kind: .timeoutNow, to: target))
+            orderTakeover(by: target)
         } else {
             sendAppend(row)
         }

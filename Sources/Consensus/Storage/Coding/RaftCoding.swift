@@ -4,12 +4,12 @@ package import Raft
 /// The small fixed layouts of consensus state on disk. docs/reference/formats.md draws them byte by byte.
 extension Membership {
     package var encoded: [UInt8] {
-        var bytes: [UInt8] = [autoLeave ? 1 : 0]
+        var bytes = [flags]
         for list in [voters, learners, votersOutgoing, learnersNext] {
             bytes.append(bigEndian: UInt16(clamping: list.count))
             for replica in list { bytes.append(bigEndian: replica.rawValue) }
         }
-        return bytes
+        return bytes + encodedRegions
     }
 
     /// Nil when `bytes` are not a membership.
@@ -20,7 +20,7 @@ extension Membership {
     }
 
     init?(from reader: inout ByteReader<[UInt8]>) {
-        guard let leave = reader.integer(UInt8.self), leave <= 1 else { return nil }
+        guard let flags = reader.integer(UInt8.self) else { return nil }
         var lists: [[ReplicaID]] = []
         for _ in 0..<4 {
             guard let count = reader.integer(UInt16.self), reader.remaining >= Int(count) * 8 else { return nil }
@@ -31,9 +31,8 @@ extension Membership {
             }
             lists.append(list)
         }
-        self.init(
-            voters: lists[0], learners: lists[1], votersOutgoing: lists[2], learnersNext: lists[3],
-            autoLeave: leave == 1)
+        self.init(voters: lists[0], learners: lists[1], votersOutgoing: lists[2], learnersNext: lists[3])
+        guard complete(flags: flags, from: &reader) else { return nil }
     }
 }
 

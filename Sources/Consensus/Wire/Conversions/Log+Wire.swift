@@ -48,6 +48,8 @@ extension Membership: WireValue {
         proto.votersOutgoing = votersOutgoing.map(\.rawValue)
         proto.learnersNext = learnersNext.map(\.rawValue)
         proto.autoLeave = autoLeave
+        proto.regions = regions.map { $0.proto() }
+        proto.regionsOutgoing = regionsOutgoing.map { $0.proto() }
         _ = try Membership(proto)
         return proto
     }
@@ -58,6 +60,20 @@ extension Membership: WireValue {
             learners: try Check.replicas(proto.learners, "learners"),
             votersOutgoing: try Check.replicas(proto.votersOutgoing, "outgoing voters"),
             learnersNext: try Check.replicas(proto.learnersNext, "next learners"), autoLeave: proto.autoLeave)
+        regions = proto.regions.map(RegionVoters.init)
+        regionsOutgoing = proto.regionsOutgoing.map(RegionVoters.init)
+        guard areRegionsValid else { throw .inconsistent("the regions do not fit the voters") }
+    }
+}
+
+extension RegionVoters {
+    fileprivate init(_ proto: ProtoRegionVoters) { self.init(proto.name, voters: proto.voters.map { ReplicaID($0) }) }
+
+    fileprivate func proto() -> ProtoRegionVoters {
+        .with {
+            $0.name = name
+            $0.voters = voters.map(\.rawValue)
+        }
     }
 }
 

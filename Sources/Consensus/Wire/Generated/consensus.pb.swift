@@ -76,6 +76,25 @@ package nonisolated struct ProtoMembership: Sendable {
 
   package var autoLeave: Bool = false
 
+  /// From feature level 6 on.
+  package var regions: [ProtoRegionVoters] = []
+
+  package var regionsOutgoing: [ProtoRegionVoters] = []
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+}
+
+package nonisolated struct ProtoRegionVoters: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var name: String = String()
+
+  package var voters: [UInt64] = []
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -301,7 +320,7 @@ nonisolated extension ProtoHardState: SwiftProtobuf.Message, SwiftProtobuf._Mess
 
 nonisolated extension ProtoMembership: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".Membership"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}voters\0\u{1}learners\0\u{3}voters_outgoing\0\u{3}learners_next\0\u{3}auto_leave\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}voters\0\u{1}learners\0\u{3}voters_outgoing\0\u{3}learners_next\0\u{3}auto_leave\0\u{1}regions\0\u{3}regions_outgoing\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -314,6 +333,8 @@ nonisolated extension ProtoMembership: SwiftProtobuf.Message, SwiftProtobuf._Mes
       case 3: try { try decoder.decodeRepeatedUInt64Field(value: &self.votersOutgoing) }()
       case 4: try { try decoder.decodeRepeatedUInt64Field(value: &self.learnersNext) }()
       case 5: try { try decoder.decodeSingularBoolField(value: &self.autoLeave) }()
+      case 6: try { try decoder.decodeRepeatedMessageField(value: &self.regions) }()
+      case 7: try { try decoder.decodeRepeatedMessageField(value: &self.regionsOutgoing) }()
       default: break
       }
     }
@@ -335,6 +356,12 @@ nonisolated extension ProtoMembership: SwiftProtobuf.Message, SwiftProtobuf._Mes
     if self.autoLeave != false {
       try visitor.visitSingularBoolField(value: self.autoLeave, fieldNumber: 5)
     }
+    if !self.regions.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.regions, fieldNumber: 6)
+    }
+    if !self.regionsOutgoing.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.regionsOutgoing, fieldNumber: 7)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -344,6 +371,43 @@ nonisolated extension ProtoMembership: SwiftProtobuf.Message, SwiftProtobuf._Mes
     if lhs.votersOutgoing != rhs.votersOutgoing {return false}
     if lhs.learnersNext != rhs.learnersNext {return false}
     if lhs.autoLeave != rhs.autoLeave {return false}
+    if lhs.regions != rhs.regions {return false}
+    if lhs.regionsOutgoing != rhs.regionsOutgoing {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension ProtoRegionVoters: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".RegionVoters"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}voters\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.name) }()
+      case 2: try { try decoder.decodeRepeatedUInt64Field(value: &self.voters) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.name.isEmpty {
+      try visitor.visitSingularStringField(value: self.name, fieldNumber: 1)
+    }
+    if !self.voters.isEmpty {
+      try visitor.visitPackedUInt64Field(value: self.voters, fieldNumber: 2)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: ProtoRegionVoters, rhs: ProtoRegionVoters) -> Bool {
+    if lhs.name != rhs.name {return false}
+    if lhs.voters != rhs.voters {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

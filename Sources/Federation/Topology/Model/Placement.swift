@@ -6,7 +6,7 @@ extension FederationTopology {
         package let name: String
         /// Never empty. Replicas stay in regions that belong to at least one of them.
         package let jurisdictions: [String]
-        /// 3 or 5.
+        /// 3 or 5, or else 2 or 6 in two regions.
         package let replicas: Int
         /// The names of further holders, which serve calls and never vote. They are not among the `replicas`.
         package let nonVoters: [String]
@@ -22,6 +22,11 @@ extension FederationTopology {
         package let servePlaintextAt: [String]
         /// The policy text that the placement begins with, for the policy engine to read.
         package let policy: String?
+        /// Whether keys and secrets may be made while one of two regions is alone. Nil unless there are two regions.
+        package let newKeysWhileAlone: Bool?
+
+        /// Whether each of two regions has half of the voters, and the directory is their witness.
+        package var hasTwoRegions: Bool { TwoRegions.replicas.contains(replicas) }
 
         package static let staleness =
             Duration.milliseconds(
@@ -33,7 +38,7 @@ extension FederationTopology {
             name: String, jurisdictions: [String], replicas: Int = 3, regions: [String] = [],
             leaderPreference: [String] = [],
             survive: FailureDomain = .region, maxStaleness: Duration = .seconds(60), servePlaintextAt: [String]? = nil,
-            policy: String? = nil, nonVoters: [String] = []
+            policy: String? = nil, nonVoters: [String] = [], newKeysWhileAlone: Bool? = nil
         ) {
             self.name = name
             self.jurisdictions = jurisdictions
@@ -45,6 +50,7 @@ extension FederationTopology {
             self.maxStaleness = maxStaleness
             self.servePlaintextAt = servePlaintextAt ?? jurisdictions
             self.policy = policy
+            self.newKeysWhileAlone = newKeysWhileAlone
         }
     }
 }

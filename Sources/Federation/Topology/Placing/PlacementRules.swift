@@ -6,8 +6,8 @@ struct PlacementRules {
     let rules: TopologyRules
     let placement: FederationTopology.Placement
 
-    private var path: String { "placements.\(placement.name)" }
-    private var topology: FederationTopology { rules.topology }
+    var path: String { "placements.\(placement.name)" }
+    var topology: FederationTopology { rules.topology }
 
     func check() throws(LocatedError) {
         try rules.checkName(placement.name, at: path)
@@ -15,8 +15,8 @@ struct PlacementRules {
             throw rules.error(path, "the placement is listed twice")
         }
         try checkJurisdictions()
-        guard placement.replicas == 3 || placement.replicas == 5 else {
-            throw rules.error("\(path).replicas", "\(placement.replicas) is neither 3 nor 5")
+        guard placement.replicas == 3 || placement.replicas == 5 || placement.hasTwoRegions else {
+            throw rules.error("\(path).replicas", "\(placement.replicas) is neither 3 nor 5, nor 2 or 6 in two regions")
         }
         try checkRegions(placement.regions, at: "regions")
         try checkRegions(placement.leaderPreference, at: "leaderPreference")
@@ -25,6 +25,7 @@ struct PlacementRules {
                 "\(path).maxStaleness", "\(DurationText.describe(placement.maxStaleness)) is not in the range 5s to 24h"
             )
         }
+        try checkTwoRegions()
         try checkNonVoters()
         if let shortage = ReplicaChoice(topology: topology, placement: placement).shortage {
             let note = placement.nonVoters.isEmpty ? "" : " (the nodes in nonVoters do not count)"

@@ -13,7 +13,10 @@ struct ReplicaChoice {
     private func hasRoom(for node: FederationTopology.Node, beside others: some Sequence<FederationTopology.Node>)
         -> Bool
     {
-        goal.hasRoom(
+        guard !placement.hasTwoRegions else {
+            return 2 * others.count { $0.region == node.region } < placement.replicas
+        }
+        return goal.hasRoom(
             at: topology.location(of: node), beside: others.map(topology.location(of:)), replicas: placement.replicas)
     }
 
@@ -57,19 +60,31 @@ struct ReplicaChoice {
         let regions = Set(holders.map(\.region))
         return holders.count == placement.replicas
             && holders.allSatisfy { holder in candidates.contains { $0.name == holder.name } }
-            && goal.critical(among: holders.map(topology.location(of:))).isEmpty
+            && isSpread(holders.map(topology.location(of:)))
             && nodes.allSatisfy { !placement.leaderPreference.contains($0.region) || regions.contains($0.region) }
+    }
+
+    private func isSpread(_ holders: [NodeLocation]) -> Bool {
+        placement.hasTwoRegions
+            ? TwoRegions.areShared(holders, by: placement.regions) : goal.critical(among: holders).isEmpty
     }
 
     /// Why the replicas cannot be placed, to follow "3 replicas cannot be placed:"; `nil` if they can.
     var shortage: String? {
         guard nodes.count < placement.replicas else { return nil }
+        guard !placement.hasTwoRegions else { return shortageInTwoRegions }
         let place = placement.regions.isEmpty ? JurisdictionText.list(placement.jurisdictions) : "its list of regions"
         switch goal {
         case .node: return shortageOfRegions(in: place, limit: placement.replicas)
         case .region: return shortageOfRegions(in: place, limit: FailureDomain.limit(among: placement.replicas))
         case .cloud: return shortageOfClouds(in: place)
         }
+    }
+
+    private var shortageInTwoRegions: String {
+        let counts = placement.regions.map { region in "'\(region)' has \(candidates.count { $0.region == region })" }
+        let share = placement.replicas / 2
+        return "each region needs \(share) \(share == 1 ? "node" : "nodes"), but \(counts.joined(separator: " and "))"
     }
 
     private func shortageOfClouds(in place: String) -> String {

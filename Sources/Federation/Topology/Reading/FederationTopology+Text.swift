@@ -41,6 +41,7 @@ extension FederationTopology {
         ]
         if !placement.regions.isEmpty { fields.append("regions: \(list(placement.regions))") }
         if !placement.nonVoters.isEmpty { fields.append("nonVoters: \(list(placement.nonVoters))") }
+        if let choice = placement.newKeysWhileAlone { fields.append("newKeysWhileAlone: \(choice)") }
         if let policy = placement.policy { fields.append("policy: \(quoted(policy))") }
         return "  \(placement.name): {\(fields.joined(separator: ", "))}"
     }

@@ -94,7 +94,7 @@ extension FederationTopology {
     private static func placement(_ name: String, _ value: YAMLValue) throws(DocumentError) -> Placement {
         let fields = try value.fields(
             "jurisdictions", "replicas", "regions", "leaderPreference", "survive", "maxStaleness", "servePlaintextAt",
-            "policy", "nonVoters")
+            "policy", "nonVoters", "newKeysWhileAlone")
         let standard = Placement(name: name, jurisdictions: try fields.required("jurisdictions").texts())
         return Placement(
             name: name, jurisdictions: standard.jurisdictions,
@@ -105,7 +105,8 @@ extension FederationTopology {
             maxStaleness: try fields.optional("maxStaleness")?.duration() ?? standard.maxStaleness,
             servePlaintextAt: try fields.optional("servePlaintextAt")?.texts(),
             policy: try fields.optional("policy")?.text(),
-            nonVoters: try fields.optional("nonVoters")?.texts() ?? [])
+            nonVoters: try fields.optional("nonVoters")?.texts() ?? [],
+            newKeysWhileAlone: try fields.optional("newKeysWhileAlone")?.isTrue())
     }
 
     private static func survival(_ value: YAMLValue) throws(DocumentError) -> FailureDomain {

@@ -1,3 +1,5 @@
+import Sovereignty
+
 /// The judgement across nodes: each node's own findings, and what only a comparison of their answers shows.
 extension Diagnosis {
     /// The findings of one node.
@@ -30,6 +32,7 @@ extension Diagnosis {
         for group in groups where !group.isDirectory { examineSeals(of: group, among: health.nodes) }
         for group in groups {
             examineQuorum(of: group, health.recovery)
+            examineMode(of: group)
             examineNonVoters(of: group)
             examineHistory(of: group, health.recovery)
         }
@@ -183,6 +186,8 @@ extension Diagnosis {
         let advice =
             if margin < 0 {
                 recovery.groups[group.group.placement] ?? "run 'claviger recover --dry-run'"
+            } else if absent.isEmpty, group.electorate().hasTwoRegions {
+                "follow the advice for the placement's regions"
             } else if absent.isEmpty {
                 "after a recovery, start the group's other nodes; otherwise apply a topology that gives the group "
                     + "three voters"
@@ -266,7 +271,7 @@ extension Diagnosis {
     private mutating func examineGoals(atLossOf cloud: String, _ lost: [String], in groups: [GroupHealth]) -> Bool {
         guard groups.contains(where: \.hasCloudGoal) else { return false }
         let broken = groups.filter {
-            ($0.hasCloudGoal || $0.isDirectory) && $0.hasMajority && $0.margin(without: lost) < 0
+            ($0.hasCloudGoal || $0.isDirectory) && $0.hasMajority && !$0.isMeantToSurvive(lossOf: lost)
         }
         for group in broken where group.isDirectory {
             add(
@@ -298,12 +303,20 @@ extension Diagnosis {
             return add(.ok, .loss, subject, "if it failed now, no group would lose its majority", advice: "")
         }
         // What would break with all nodes well is the topology's choice, as with `survive: node`.
-        let missed = Set(broken.filter { $0.margin(without: lost) >= 0 }.flatMap(away)).subtracting(lost).sorted()
+        let weakened = broken.filter { $0.isMeantToSurvive(lossOf: lost) }
+        let missed = Set(weakened.flatMap { away($0) + $0.absentWitnesses }).subtracting(lost).sorted()
+        let advice =
+            if !missed.isEmpty {
+                "get \(missed.joined(separator: ", ")) working first"
+            } else if let unrecorded = weakened.first(where: { $0.group.witness != nil }) {
+                "wait until both regions have every write of \(unrecorded.name)"
+            } else {
+                "to survive that failure, use 'claviger topology apply' to put most voters of each group elsewhere"
+            }
+        let isChosen = missed.isEmpty && weakened.allSatisfy { $0.group.witness == nil }
         add(
-            isPlanned ? .failure : missed.isEmpty ? .note : .warning, .loss, subject,
+            isPlanned ? .failure : isChosen ? .note : .warning, .loss, subject,
             "if it failed now, no majority would be left in \(broken.map(\.name).joined(separator: ", "))",
-            advice: missed.isEmpty
-                ? "to survive that failure, use 'claviger topology apply' to put most voters of each group elsewhere"
-                : "get \(missed.joined(separator: ", ")) working first")
+            advice: advice)
     }
 }

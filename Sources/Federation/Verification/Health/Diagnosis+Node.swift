@@ -20,6 +20,7 @@ extension Diagnosis {
             examineService(in: placement, of: node.name)
             examineRestore(of: placement)
             if let backups = placement.backups { examine(backups, of: placement.name, now: now) }
+            examine(unsharedWrites: placement.unsharedWrites, of: placement.name)
             if let held = placement.heldDestructions { examine(heldDestructions: held, of: placement.name) }
             if let overdue = placement.overdueSchedules { examine(overdueSchedules: overdue, of: placement.name) }
             if let overdue = placement.overdueLeases { examine(overdueLeases: overdue, of: placement.name) }

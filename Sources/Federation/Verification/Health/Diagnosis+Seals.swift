@@ -61,7 +61,7 @@ extension Diagnosis {
         let holders = nodes.filter { group.voters.contains($0.name) && !$0.seals.isEmpty }
         for service in Set(holders.flatMap(\.seals).map(\.service)).sorted() where !service.isEmpty {
             let dependent = holders.filter { $0.seals.allSatisfy { $0.service == service } }
-            guard dependent.count > group.voters.count / 2 else { continue }
+            guard !group.isMeantToSurvive(lossOf: dependent.map(\.name)) else { continue }
             let isOneKey = Set(dependent.flatMap(\.seals).map(\.keyDigest)).count == 1
             add(
                 .warning, .seal, group.name,

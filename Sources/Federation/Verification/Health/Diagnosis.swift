@@ -23,7 +23,7 @@ package struct Diagnosis: Equatable, Sendable {
     package enum Check: String, Encodable, Sendable, CaseIterable {
         case node, membership, version, clock, disk, certificate, limits, seal, audit, export, kmip
         case quorum, history, remnant, serving, restore, backup, shares, destruction, schedule, lease, partner, loss
-        case recovery, jurisdiction, epoch, compliance, anomaly
+        case recovery, jurisdiction, epoch, compliance, anomaly, regions
 
         /// The checks of a placement that have a finding only while something is wrong, and an alert of their own.
         package static let watches: [Check] = [.epoch, .compliance, .anomaly]
@@ -35,7 +35,9 @@ package struct Diagnosis: Equatable, Sendable {
         }
 
         /// Whether it says no more about a placement than how its replicas are. The others judge its contents.
-        var isAboutReplicas: Bool { [.node, .seal, .quorum, .history, .remnant, .serving, .recovery].contains(self) }
+        var isAboutReplicas: Bool {
+            [.node, .seal, .quorum, .history, .remnant, .serving, .recovery, .regions].contains(self)
+        }
     }
 
     /// What was seen of one node, group, region or file.

@@ -81,6 +81,8 @@ package struct FederationHealth: Sendable {
         let nonVoters: [String]
         /// The former holders that have confirmed the wipe of their replicas.
         let wiped: [String]
+        /// Nil unless the placement is in two regions.
+        package var witness: WitnessFacts?
 
         package init(
             id: UInt64, placement: String, holders: [String], survive: FailureDomain? = nil, nonVoters: [String] = [],
@@ -116,6 +118,8 @@ package struct FederationHealth: Sendable {
 package struct GroupHealth {
     typealias View = (node: String, replica: NodeFacts.Replica)
 
+    private static let directoryGroup: UInt64 = 1
+
     let group: FederationHealth.Group
     /// The replicas that run, on nodes that take part.
     let running: [View]
@@ -124,8 +128,20 @@ package struct GroupHealth {
     private let waiting: [View]
     /// A node that is turned away although it has counted more restores than those that turn it away.
     package let displaced: (restored: String, former: [String])?
+    /// By the names of voters. Empty unless the placement is in two regions.
+    package let regions: [String: String]
+    /// The directory's voters, and those of them that do not work. Nil unless the placement is in two regions.
+    private let witness: (voters: [String], absent: [String])?
 
     package init(_ group: FederationHealth.Group, among nodes: [FederationHealth.Node]) {
+        let directory = group.witness.map { _ in
+            GroupHealth(.init(id: Self.directoryGroup, placement: "", holders: nodes.map(\.name)), among: nodes)
+        }
+        witness = directory.map { ($0.voters, $0.absent) }
+        let places =
+            group.witness == nil
+            ? [] : nodes.flatMap { [($0.name, $0.region), (Self.formerVoter(of: $0.name), $0.region)] }
+        regions = Dictionary(places) { first, _ in first }
         func views(at nodes: [FederationHealth.Node]) -> [View] {
             nodes.compactMap { node in node.facts.replicas.first { $0.group == group.id }.map { (node.name, $0) } }
         }
@@ -173,8 +189,37 @@ package struct GroupHealth {
         running.contains { $0.node == node && !$0.replica.leader.isEmpty && !$0.replica.isStale }
     }
 
-    /// How many more voters may fail; negative without a majority.
-    package func margin(without lost: [String]) -> Int { voters.count { !lost.contains($0) } - (voters.count / 2 + 1) }
+    /// The voters as they stand now, and after the loss of these nodes. The witness loses those too.
+    package func electorate(without lost: [String] = []) -> Electorate<String> {
+        var electorate = Electorate(voters, mode: group.witness?.mode) { regions[$0] }
+        if let witness {
+            let works = { (voter: String) in !lost.contains(voter) && !witness.absent.contains(voter) }
+            electorate.witnesses = (witness.voters.filter(works), Electorate(witness.voters).margin(with: works))
+        }
+        electorate.hasWitness = hasWitness(without: lost + absentWitnesses)
+        electorate.loneLeader = running.first { $0.replica.leadsAlone && works($0.node) }?.node
+        return electorate
+    }
+
+    /// How many more voters may fail; negative without a quorum.
+    package func margin(without lost: [String]) -> Int { electorate(without: lost).margin { !lost.contains($0) } }
+
+    /// Whether the group would go on without these nodes if all others were well, as its topology means it to.
+    func isMeantToSurvive(lossOf lost: [String]) -> Bool {
+        var electorate = Electorate(voters, mode: group.witness.map { _ in .both }) { regions[$0] }
+        electorate.hasWitness = hasWitness(without: lost)
+        return electorate.canGoOn { !lost.contains($0) }
+    }
+
+    /// Whether the directory could grant a term now.
+    var hasWitness: Bool { hasWitness(without: witness?.absent ?? []) }
+
+    /// The directory's voters that do not work, for a placement in two regions.
+    var absentWitnesses: [String] { witness?.absent ?? [] }
+
+    private func hasWitness(without lost: [String]) -> Bool {
+        witness.map { Electorate($0.voters).canGoOn { !lost.contains($0) } } ?? false
+    }
 
     var hasMajority: Bool { margin(without: absent) >= 0 }
 
@@ -183,12 +228,14 @@ package struct GroupHealth {
     var rivals: [View] {
         let leaders = running.filter { $0.replica.leader == $0.node }
         let rivals = leaders.filter { leader in
-            let followers = running.count { view in
-                leader.replica.voters.contains(view.node) && view.replica.leader == leader.node
-                    && view.replica.term == leader.replica.term
+            let followers = running.filter {
+                $0.replica.leader == leader.node && $0.replica.term == leader.replica.term
             }
+            var electorate = Electorate(leader.replica.voters, mode: group.witness?.mode) { regions[$0] }
+            electorate.hasWitness = false
+            electorate.loneLeader = leader.replica.leadsAlone ? leader.node : nil
             let sharesTerm = leaders.count { $0.replica.term == leader.replica.term } > 1
-            return sharesTerm || followers > leader.replica.voters.count / 2
+            return sharesTerm || electorate.canGoOn(with: followers.map(\.node).contains)
         }
         return rivals.count > 1 ? rivals : []
     }

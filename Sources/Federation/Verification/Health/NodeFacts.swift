@@ -39,6 +39,8 @@ package struct NodeFacts: Sendable {
         package var isFenced = false
         /// Whether it has stopped because its log contradicts that of its group. Nodes before 0.4 do not tell.
         package var hasDiverged = false
+        /// Whether it leads, and its region commits without the other one.
+        package var leadsAlone = false
         /// Milliseconds since a quorum confirmed it; nil for never.
         package var age: UInt64?
         /// The age in milliseconds up to which it serves; nil where no limit is known.
@@ -92,6 +94,8 @@ package struct NodeFacts: Sendable {
         package var epochs: EpochFacts?
         /// The continuous checks of compliance that fail.
         package var departures: [Departure] = []
+        /// The writes of keys and secrets that only a region alone has, and no backup.
+        package var unsharedWrites: UInt64 = 0
         /// How many principals this node flags for unusual calls.
         package var flaggedPrincipals = 0
 

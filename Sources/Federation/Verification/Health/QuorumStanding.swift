@@ -33,6 +33,8 @@ package struct QuorumStanding: Sendable {
         package var isStopped = false
         /// Whether it is a new placement in which the node has seen no election yet.
         package var isUnfounded = false
+        /// Whether the placement is in two regions, and the node's could not go on without the other one yet.
+        package var awaitsBothRegions = false
 
         package init(placement: String, duty: Duty, age: Duration?) {
             self.placement = placement
@@ -61,11 +63,17 @@ package struct QuorumStanding: Sendable {
         return groups.filter { !($0.isUnfounded && wouldKnowOfFounding) }.compactMap(reason)
     }
 
+    /// The words of both readiness probes.
+    package static func reason(awaitingBothRegionsOf placement: String) -> String {
+        "the directory has not recorded yet that this region has every write of placement \(placement)"
+    }
+
     private func reason(about group: Group) -> String? {
         guard group.duty != .exempt else { return nil }
         let name = group.placement.isEmpty ? "the directory" : "placement \(group.placement)"
         if group.isStopped { return "\(name) has stopped on this node" }
         if group.duty == .awaited { return "the node is to vote in \(name), and does not yet" }
+        if group.awaitsBothRegions { return Self.reason(awaitingBothRegionsOf: group.placement) }
         guard let age = group.age else { return "\(name) has not been confirmed by a quorum yet" }
         return age <= patience ? nil : "\(name) was last confirmed by a quorum \(age.components.seconds) s ago"
     }

@@ -29,7 +29,10 @@ package struct RestartVerdict: Equatable, Sendable {
         for finding in diagnosis.findings where finding.severity == .failure {
             obstacles.append("\(finding.check.rawValue) of \(finding.subject): \(finding.text)")
         }
-        dependents = groups.filter { $0.margin(without: [node]) < 0 }.map(\.name)
+        dependents = groups.filter { !$0.isMeantToSurvive(lossOf: [node]) }.map(\.name)
+        for group in groups where !dependents.contains(group.name) && group.margin(without: [node]) < 0 {
+            obstacles.append("\(group.name) would stop: \(group.group.witness?.text ?? "it has no majority")")
+        }
     }
 }
 

@@ -189,7 +189,7 @@ enum OCSFActivity: Int {
         case .topologyApplied, .topologyText, .plan, .nodeReadmitted, .upgraded, .leadershipTransferred, .draining,
             .fencedByOrder,
             .isolated, .backInService, .unrevoked, .silencePrepared, .silenceBegun, .silentAlready, .silenceEnded,
-            .wasNotSilent:
+            .wasNotSilent, .alone, .noLongerAlone:
             nil
         }
     }

@@ -66,6 +66,13 @@ package struct PlacementState: Sendable {
         if voting.count < rule.replicas { found.add(.tooFewHolders, "\(voting.count) of \(rule.replicas)") }
         // While a replica moves, or one is missing, the numbers say nothing about the spread.
         guard voting.count == rule.replicas else { return }
+        guard !rule.hasTwoRegions else {
+            // Either may go on without the other, unless one has writes that the other lacks.
+            if let region = record.mode.aloneIn {
+                found.add(.regionHasMajority, "alone in \(region) since \(TimeText.date(record.mode.since))")
+            }
+            return
+        }
         for (domain, check) in [(FailureDomain.region, Check.regionHasMajority), (.cloud, .cloudHasMajority)]
         where rule.survive.covers(domain) {
             for critical in domain.critical(among: record.locations(of: voting)) { found.add(check, critical.name) }

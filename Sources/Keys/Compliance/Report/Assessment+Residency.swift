@@ -5,7 +5,24 @@ import Sovereignty
 extension Assessment {
     var residencyTables: [Report.Table] {
         [rule, holders, formerHolders, epochKeys, destinations, shares, locations] + copyTables
-            + partnerTables + [secretLocations, databaseList, seals] + nonVoterTables
+            + partnerTables + [secretLocations, databaseList, seals] + nonVoterTables + regionTables
+    }
+
+    private var regionTables: [Report.Table] {
+        guard state.rule.hasTwoRegions else { return [] }
+        let table = Report.Table(
+            "twoRegions", ["regions", "aloneIn", "since", "newKeysWhileAlone", "unsharedWrites"],
+            note:
+                "The directory decides which region goes on alone. Its nodes learn that and the dates, but no keys.",
+            of: [state.record]
+        ) { record in
+            [
+                .list(record.placement.regions), .unlessEmpty(record.mode.aloneIn ?? ""),
+                .date(record.isAlone ? record.mode.since : nil), .flag(record.placement.newKeysWhileAlone),
+                .number(record.mode.unshared.count),
+            ]
+        }
+        return [table]
     }
 
     private var nonVoterTables: [Report.Table] {

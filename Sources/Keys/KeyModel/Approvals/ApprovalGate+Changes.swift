@@ -43,7 +43,7 @@ extension ApprovalGate {
         case .secret, .object: return nil
         case .initialize, .admitHolder, .removeHolder, .updatePlacement, .beginEpoch, .recordReceipt, .activateEpoch,
             .retireEpoch, .putTenantKey, .createKey, .rotateKey, .activateVersion, .disableKey, .enableKey,
-            .raiseFeatureLevel, .assignReplicas, .close, .maintenance:
+            .raiseFeatureLevel, .assignReplicas, .close, .maintenance, .beginMode:
             return nil
         }
     }

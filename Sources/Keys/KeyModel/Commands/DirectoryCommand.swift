@@ -64,6 +64,8 @@ package struct DirectoryCommand: Hashable, Sendable {
         case setGroupHolders(id: UInt64, voters: [UInt64], nonVoters: [UInt64])
         /// From feature level `markedHistories` on.
         case succession(SuccessionCommand)
+        /// From feature level `twoRegions` on.
+        case witness(WitnessCommand)
     }
 }
 

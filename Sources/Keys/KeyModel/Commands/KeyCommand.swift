@@ -63,6 +63,8 @@ package struct KeyCommand: Hashable, Sendable {
         case object(ObjectCommand)
         /// From feature level `publications` on.
         indirect case publication(PublicationCommand)
+        /// From feature level `twoRegions` on.
+        case beginMode(ModeChange)
     }
 
     /// A tenant's key, wrapped under an epoch.

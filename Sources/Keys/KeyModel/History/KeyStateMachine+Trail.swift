@@ -52,7 +52,7 @@ extension KeyCommand.Body {
     package var isWrite: Bool {
         switch self {
         case .initialize, .removeHolder, .updatePlacement, .assignReplicas, .beginEpoch, .recordReceipt, .activateEpoch,
-            .retireEpoch, .putTenantKey:
+            .retireEpoch, .putTenantKey, .beginMode:
             false
         case .maintenance(let command): command.isWrite
         case .backup(let command): command.isWrite

@@ -62,6 +62,7 @@ package struct Epoch: Hashable, Sendable {
         let holders = record.voters(among: all)
         let placement = record.placement
         let present = holders.filter { holder in receipts.contains { $0.replica == holder.replica } }
+        guard !placement.hasTwoRegions else { return obstacle(inTwoRegions: holders, present: present, record) }
         let needed = max(holders.count, placement.replicas) / 2 + 1
         guard present.count >= needed else {
             return Refusal(.tooFewReceipts, .epoch(number), .count(present.count), .count(needed))
@@ -73,6 +74,19 @@ package struct Epoch: Hashable, Sendable {
         case .region: Refusal(.receiptsFromOneRegion, .epoch(number))
         case .cloud: Refusal(.receiptsFromOneCloud, .epoch(number))
         }
+    }
+
+    /// Either region may go on by itself, so each needs a majority. The rows do not tell who votes during a move, which
+    /// matters once they name a witness.
+    private func obstacle(inTwoRegions voters: [Holder], present all: [Holder], _ record: PlacementRecord) -> Refusal? {
+        let isAssigned = { (holder: Holder) in record.assignment?.contains(holder.replica) ?? true }
+        guard record.mode.lineage == nil || voters.allSatisfy(isAssigned) else {
+            return Refusal(.replicasStillMoving, .placement(record.placement.name))
+        }
+        let present = all.filter(isAssigned)
+        let share = record.placement.replicas / 2
+        let lacking = record.placement.regions.first { region in 2 * present.count { $0.region == region } <= share }
+        return lacking.map { Refusal(.regionLacksReceipts, .epoch(number), .name($0)) }
     }
 }
 

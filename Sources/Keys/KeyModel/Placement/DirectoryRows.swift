@@ -119,6 +119,9 @@ package struct DirectoryGroup: Hashable, Sendable {
     package var departures: [Departure] = []
     /// Of the last restore or recovery. From feature level `safeRestores` on.
     package var founder: Founder?
+    /// Empty, or the two regions that share `replicas`. This and `witness` from feature level `twoRegions` on.
+    package var regions: [String] = []
+    package var witness = WitnessRecord()
 
     package init(id: UInt64, placement: PlacementName, replicas: [UInt64], version: UInt64 = 1) {
         self.id = id

@@ -16,7 +16,7 @@ extension DirectoryState {
 
     /// Why a placement with this rule may not be assigned to the replicas, or nil.
     package func problem(assigning replicas: [UInt64], to placement: Placement) -> Refusal? {
-        guard placement.survive.covers(.cloud) else { return nil }
+        guard placement.survive.covers(.cloud), !placement.hasTwoRegions else { return nil }
         let locations = replicas.compactMap { location(of: ReplicaID($0).node) }
         return FailureDomain.cloud.critical(among: locations).first.map { cloud in
             Refusal(
@@ -43,7 +43,7 @@ extension DirectoryState {
             else { continue }
             return Refusal(.cloudChangeRefused, .name(region.name), .detail(problem))
         }
-        return nil
+        return problem(witnessingIn: next).map { Refusal(.cloudChangeRefused, .name(region.name), .detail($0)) }
     }
 
     /// During a move the directory does not know who votes, so only a settled group can be judged.
@@ -55,7 +55,7 @@ extension DirectoryState {
 
 extension DirectoryGroup {
     /// The nodes that may vote at this moment. A voter that leaves or becomes a non-voter votes until the change ends.
-    fileprivate var possibleVoters: [UInt16] {
+    package var possibleVoters: [UInt16] {
         isSettled ? nodes : holderNodes + departures.filter { $0.state == .leaving }.map(\.node)
     }
 }

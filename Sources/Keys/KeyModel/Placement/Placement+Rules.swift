@@ -13,8 +13,9 @@ extension Placement {
         let problems: [Refusal?] = [
             Jurisdictions.problem(allowedJurisdictions).map { Refusal(.allowedJurisdictions, .detail($0)) },
             plaintext,
-            // An even number of voters survives no more failures than the odd one below it.
-            [1, 3, 5, 7].contains(replicas) ? nil : Refusal(.unsupportedReplicaCount),
+            // Without a witness, an even number of voters survives no more failures than the odd one below it.
+            [1, 3, 5, 7].contains(replicas) || hasTwoRegions && Set(regions).count == 2 && regions.count == 2
+                ? nil : Refusal(.unsupportedReplicaCount),
             PlacementLimits.staleness.contains(maxStaleness)
                 ? nil : Refusal(.stalenessOutOfRange),
             hasNamedLeaders ? nil : Refusal(.malformedLeaderPreference),
@@ -32,11 +33,15 @@ extension Placement {
             problems.append(Refusal(.tooFewPermittedNodes, .count(replicas), .count(permitted.count)))
         }
         let locations = permitted.compactMap { NodeLocation(node: $0.node, region: $0.region, among: regions) }
+        guard !hasTwoRegions else {
+            return problems + self.regions.compactMap { problem(ofRegion: $0, regions, locations) }
+        }
         return problems + [problemOfSurvival(on: locations)].compactMap(\.self)
     }
 
-    /// Throws if the programs of this feature level do not know the survival goal.
+    /// Throws if the programs of this feature level do not know the survival goal, or two regions.
     func validateGoal(atLevel level: UInt32) throws(Refusal) {
+        if hasTwoRegions { try FeatureLevel.validate(FeatureLevel.twoRegions, inForce: level) }
         if survive.covers(.cloud) { try FeatureLevel.validate(FeatureLevel.cloudSurvival, inForce: level) }
     }
 
@@ -46,6 +51,16 @@ extension Placement {
             return NameRules.isName(name) ? Refusal(.preferredRegionUnknown, .name(name)) : nil
         }
         return permits(region: region) ? nil : Refusal(.preferredRegionOutside, .name(name))
+    }
+
+    /// Each of two regions must be able to serve the placement by itself.
+    private func problem(ofRegion name: String, _ regions: [Region], _ nodes: [NodeLocation]) -> Refusal? {
+        guard let region = regions.first(where: { $0.name == name }), permitsPlaintext(region: region) else {
+            return Refusal(.regionCannotServeAlone, .name(name))
+        }
+        let count = nodes.count { $0.region == name }
+        return 2 * count >= replicas
+            ? nil : Refusal(.regionLacksNodes, .name(name), .count(replicas / 2), .count(count))
     }
 
     /// After the largest failure that the owner wants to survive, a majority of replicas must still be there.

@@ -21,6 +21,8 @@ package struct Placement: Hashable, Sendable {
     /// Sorted. The regions that new replicas are chosen from; all permitted ones if empty. From feature level
     /// `reconfiguration` on.
     package var regions: [String] = []
+    /// Whether keys and secrets may be made while one of two regions is alone. From feature level `twoRegions` on.
+    package var newKeysWhileAlone = false
 
     /// `servePlaintextAt` is `allowedJurisdictions` if absent.
     package init(
@@ -37,6 +39,9 @@ package struct Placement: Hashable, Sendable {
         self.maxStaleness = maxStaleness
         self.servePlaintextAt = (servePlaintextAt ?? allowedJurisdictions).sorted(by: NameRules.precedes)
     }
+
+    /// Whether each of two regions has half of the voters, and the directory is their witness.
+    package var hasTwoRegions: Bool { TwoRegions.replicas.contains(replicas) }
 
     /// Whether a replica may stand in the region.
     package func permits(region: Region) -> Bool { permits(jurisdictions: region.jurisdictions) }

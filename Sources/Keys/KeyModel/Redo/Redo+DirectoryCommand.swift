@@ -12,7 +12,7 @@ extension Redo {
         case .putPlacement(let placement): self.init(narrows: placement.version > 1)
         case .bootstrap, .registerNode, .renewNode, .announceNode, .assignEndpoints, .abandonNode, .setVoters,
             .raiseFeatureLevel, .putGroup, .setGroupReplicas, .setGroupHolders, .settleGroup, .confirmWipe,
-            .removePlacement, .claimGroup, .adoptGroup, .succession(.noteRestore), .succession(.forgoRestore):
+            .removePlacement, .claimGroup, .adoptGroup, .succession(.noteRestore), .succession(.forgoRestore), .witness:
             self = .harmless
         }
     }

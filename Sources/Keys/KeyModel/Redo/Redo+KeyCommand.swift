@@ -52,7 +52,7 @@ struct WrittenChange {
         switch body {
         case .initialize, .admitHolder, .removeHolder, .updatePlacement, .assignReplicas, .raiseFeatureLevel, .close,
             .beginEpoch, .recordReceipt, .activateEpoch, .retireEpoch, .putTenantKey, .createKey, .rotateKey,
-            .importVersion, .activateVersion, .enableKey, .object(.activate), .object(.setAttributes):
+            .importVersion, .activateVersion, .enableKey, .object(.activate), .object(.setAttributes), .beginMode:
             .harmless
         case .disableKey: step { .disableKey($0) }
         case .object(.revoke(_, let isCompromised, _)): versions(isCompromised ? .compromised : .deactivated, nil)

@@ -47,6 +47,13 @@ extension Refusal.Reason {
         case .malformedSource, .noSuchSource: .invalidRequest
         case .tooManySources: .quotaExceeded
         case .mergeNotBegun, .mergeOvertaken, .warningsChanged: .generationConflict
+        case .regionCannotServeAlone, .regionLacksNodes, .regionsInOneCloud, .regionsNotBalanced, .witnessNotApart,
+            .groupHasNoWitness, .askerDoesNotVote:
+            .invalidRequest
+        case .witnessVotersUnnamed, .noFailoverOnRecord, .otherRegionAlone, .logBeforeBothRegions, .noNewKeysWhileAlone,
+            .regionLacksReceipts:
+            .invalidKeyState
+        case .anotherWitness, .witnessTermOutdated, .modeOfAnotherTerm: .generationConflict
         case .unknownResourceKind: .unsupported
         case .malformedResourceName, .malformedResource, .resourceBodyTooLarge, .resourceEntrySize,
             .resourceChangedTwice:

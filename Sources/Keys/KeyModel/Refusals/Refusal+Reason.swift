@@ -460,5 +460,23 @@ extension Refusal {
         case mergeNotBegun = 2703
         case warningsChanged = 2704
         case mergeOvertaken = 2710
+
+        // Two regions
+        case regionCannotServeAlone = 2800
+        case regionLacksNodes = 2801
+        case regionsInOneCloud = 2802
+        case regionsNotBalanced = 2803
+        case witnessVotersUnnamed = 2804
+        case witnessNotApart = 2805
+        case groupHasNoWitness = 2806
+        case anotherWitness = 2807
+        case askerDoesNotVote = 2808
+        case noFailoverOnRecord = 2809
+        case otherRegionAlone = 2810
+        case witnessTermOutdated = 2811
+        case logBeforeBothRegions = 2812
+        case modeOfAnotherTerm = 2813
+        case noNewKeysWhileAlone = 2814
+        case regionLacksReceipts = 2815
     }
 }

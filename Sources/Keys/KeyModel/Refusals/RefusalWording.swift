@@ -218,8 +218,31 @@ enum RefusalWording {
         .nameTakenByResource: "the name {0} is already in use by a resource of kind {1}",
         .placementHasResources: "placement {0} still has resources of kind {1}: remove them first",
         .restoredResourceInvalid: "the {0} {1} of the backup is incomplete or cannot be restored here",
+        .regionCannotServeAlone:
+            "region {0} must be known, and must be allowed to serve plaintext, because it may be all that is left",
+        .regionLacksNodes: "region {0} needs {1} nodes for its half of the replicas, and has {2}",
+        .regionsInOneCloud: "to survive the loss of a cloud, the regions {0} must be in different clouds",
+        .regionsNotBalanced: "placement {0} needs {1} of its voters in each of the regions {2}",
+        .witnessVotersUnnamed:
+            "the directory must name its voters before it is the witness of placement {0}: apply the topology",
+        .witnessNotApart:
+            "the directory is the witness of placement {0}, and would have no majority without {1}: move its voters",
+        .groupHasNoWitness: "placement {0} is not in two regions",
+        .anotherWitness: "the replica's log names another history of the directory or of the placement",
+        .askerDoesNotVote: "replica {0} is no voter of the placement",
+        .noFailoverOnRecord: "no region is known to have every write, so none may go on alone",
+        .otherRegionAlone: "region {0} has gone on alone, and may have writes that no other region has",
+        .witnessTermOutdated: "the directory has term {0} on record for the placement",
+        .logBeforeBothRegions: "the replica's log ends before term {0}, in which both regions have worked",
+        .modeOfAnotherTerm: "the change of mode was meant for term {0}, which has ended",
+        .noNewKeysWhileAlone: """
+        placement {0} works alone in region {1}, and makes no new keys, versions or secrets meanwhile: retry when \
+        the other region is back, or apply a topology with `newKeysWhileAlone: true`
+        """,
+        .regionLacksReceipts: "the key of epoch {0} has not reached a majority of the voters in region {1}",
 
         // Released sentences in the terms that the manual uses
+        .unsupportedReplicaCount: "a placement has 1, 3, 5 or 7 replicas, or 2 or 6 in exactly two regions",
         .upgradeNotFinished:
             "finish the upgrade first: when every node runs the new program, run `claviger federation upgrade`",
         .importKeyNotConfined: "a wrapping key for imports cannot itself be imported or exportable",

@@ -18,7 +18,10 @@ extension DirectoryStateMachine {
         try check(assigned.replicas, against: rule, in: &table, enforcement)
         try ReplicaAssignment.validate(nonVoters: assigned.nonVoters, beside: assigned.replicas)
         try checkNodes(assigned.nonVoters, for: rule, in: &table, enforcement)
-        let group = try adoptedGroup(adoption, in: &table)
+        var group = try adoptedGroup(adoption, in: &table)
+        // In the midst of a conversion, the voters are not yet those of the rule.
+        group.regions = (try? regions(of: group.replicas, under: rule, in: &table)) ?? []
+        group.witness = group.witness.withoutFailover(at: record.clock)
         var next = record
         next.nextGroup = max(record.nextGroup, group.id + 1)
         table.setCluster(next)

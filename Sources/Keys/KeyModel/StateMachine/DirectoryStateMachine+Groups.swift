@@ -21,7 +21,8 @@ extension DirectoryStateMachine {
         guard group.replicas.count == placement.replicas else {
             throw Refusal(.replicaCountDiffers, .placement(placement.name), .count(placement.replicas))
         }
-        let stored = DirectoryGroup(id: group.id, placement: group.placement, replicas: group.replicas)
+        var stored = DirectoryGroup(id: group.id, placement: group.placement, replicas: group.replicas)
+        stored.regions = try regions(of: stored.replicas, under: placement, in: &table)
         var next = record
         next.nextGroup = group.id + 1
         table.setCluster(next)
@@ -39,6 +40,10 @@ extension DirectoryStateMachine {
         let others = nonVoters?.sorted() ?? group.nonVoters
         if group.replicas == sorted, group.nonVoters == others { return .group(group) }
         let placement = try check(sorted, placement: group.placement, in: &table, enforcement)
+        // A rule changes before its voters do, and until then non-voters and incarnations may still change.
+        if group.nodes != sorted.map({ ReplicaID($0).node }) {
+            group.regions = try regions(of: sorted, under: placement, in: &table)
+        }
         try ReplicaAssignment.validate(nonVoters: others, beside: sorted)
         // A non-voter that stays may have an outdated incarnation, and must not keep the voters from changing.
         try checkNodes(others.filter { !group.nonVoters.contains($0) }, for: placement, in: &table, enforcement)
@@ -86,6 +91,7 @@ extension DirectoryStateMachine {
         guard var group = table.group(id) else { throw Refusal(.noSuchGroup, .number(id)) }
         guard group.version == version else { throw Refusal(.groupChanged, .number(id)) }
         endChange(of: &group)
+        if !group.hasTwoRegions { group.witness = group.witness.withoutFailover(at: table.cluster()?.clock ?? 0) }
         table.put(group)
         return .group(group)
     }

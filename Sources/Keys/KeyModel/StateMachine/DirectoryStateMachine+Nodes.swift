@@ -96,6 +96,10 @@ extension DirectoryStateMachine {
         }
         var next = record
         next.voters = voters.sorted()
+        let present = table.layout()
+        var changed = present
+        changed.cluster = next
+        if let problem = present.problem(witnessingIn: changed) { throw problem }
         table.setCluster(next)
         return .accepted
     }

@@ -71,7 +71,11 @@ extension DirectoryStateMachine {
             // It becomes the only voter, and clients and other nodes find a moving group by this list.
             group.previous = ((group.isSettled ? group.replicas : group.previous) + [claim.replica]).sorted()
         }
+        var claim = claim
+        // A region may have gone alone in terms that no survivor has heard of.
+        claim.highestTerm = max(claim.highestTerm, group.witness.term)
         let term = term(of: claim, after: group.founder, record: record)
+        group.witness = group.witness.withoutFailover(at: record.clock)
         group.founder = DirectoryGroup.Founder(replica: claim.replica, term: term)
         table.put(group)
         fence(claim.lost, in: &table)
@@ -116,6 +120,7 @@ extension DirectoryStateMachine {
             }
         }
         table.setCluster(next)
+        endAllFailovers(at: record.clock, in: &table)
         fence(claim.lost, in: &table)
         return .accepted
     }

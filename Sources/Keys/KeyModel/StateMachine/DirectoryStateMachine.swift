@@ -85,6 +85,7 @@ package enum DirectoryStateMachine {
         case .restorePolicy(let policy, let backup, let isLast):
             return try restore(policy, of: backup, isLast: isLast, record: record, in: &table)
         case .succession(let change): return apply(change, in: &table)
+        case .witness(let step): return try apply(step, at: command.header.proposedAt, record: record, in: &table)
         }
     }
 
@@ -180,7 +181,9 @@ package enum DirectoryStateMachine {
         _ placement: Placement, record: ClusterRecord, in table: inout Table
     ) throws(Refusal) -> DirectoryOutcome {
         try placement.validateGoal(atLevel: record.featureLevel)
-        guard let present = try checkRule(placement, in: &table) else {
+        let known = try checkRule(placement, in: &table)
+        if placement.hasTwoRegions, let problem = table.layout().problem(witnessing: placement) { throw problem }
+        guard let present = known else {
             var first = placement
             first.version = 1
             table.put(first)
@@ -209,6 +212,7 @@ extension DirectoryCommand.Body {
         case .claimGroup, .adoptGroup, .restoreFederation, .restorePolicy: FeatureLevel.safeRestores
         case .setGroupHolders: FeatureLevel.nonVoters
         case .succession: FeatureLevel.markedHistories
+        case .witness: FeatureLevel.twoRegions
         default: nil
         }
     }

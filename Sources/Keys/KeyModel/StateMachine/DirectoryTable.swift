@@ -33,7 +33,8 @@ package protocol DirectoryTable {
 extension DirectoryTable {
     /// The rows that say where replicas are and should be.
     mutating func layout() -> DirectoryState {
-        DirectoryState(nodes: nodes(), regions: regions(), placements: placements(), groups: groups())
+        DirectoryState(
+            cluster: cluster(), nodes: nodes(), regions: regions(), placements: placements(), groups: groups())
     }
 }
 

@@ -61,6 +61,8 @@ package enum FeatureLevel {
     package static let pairLabels = markedHistories
     /// Dates, reasons of revocations, opaque objects, templates and Re-key of KMIP, and bindings that protect pairs.
     package static let objectProfiles = markedHistories
+    /// Placements in two regions, with the directory as their witness.
+    package static let twoRegions = markedHistories
     /// The newest behaviour which this program knows.
     package static let highest = markedHistories
 

@@ -45,6 +45,7 @@ extension KeyStateMachine {
         case .recordBackup(let backup, let issuedAt, let interval):
             if interval > 0 { settings.interval = interval }
             forgetMissingShares(of: backup.epochKeys, in: &table)
+            noteShared(byBackupAt: backup.position, in: &table)
             guard settings.newest.map({ $0.position <= backup.position }) ?? true else { break }
             settings.newest = backup
             settings.lastBackupAt = max(0, min(issuedAt, now))

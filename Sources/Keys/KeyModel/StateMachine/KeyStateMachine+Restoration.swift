@@ -126,6 +126,8 @@ extension KeyStateMachine {
             forgetPendingLeases(in: &table)
             noteRecoveryOfPartners(now: min(table.clock(), Milliseconds.latest), in: &table)
         }
+        // The founder of a new history is in no mode, and its rows name a witness only when they have regions again.
+        if origin.isRecovery, present.mode != ModeRecord() { try change(&table) { $0.mode = ModeRecord() } }
         guard let stage = opening.firstStage, present.restoreRefusal == nil else { return }
         var restoration = present.restoration ?? Restoration(stage, origin: origin, attempt: attempt)
         if present.restoration == nil {

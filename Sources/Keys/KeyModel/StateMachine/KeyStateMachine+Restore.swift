@@ -13,7 +13,7 @@ extension KeyStateMachine {
             guard let record = table.placement(), record.stage != .redoing else { return }
             if let refusal = record.restoreRefusal { throw refusal }
         case .initialize, .admitHolder, .removeHolder, .updatePlacement, .assignReplicas, .raiseFeatureLevel,
-            .beginEpoch, .recordReceipt, .activateEpoch, .retireEpoch, .access(.vote),
+            .beginEpoch, .recordReceipt, .activateEpoch, .retireEpoch, .access(.vote), .beginMode,
             .backup(.beginRestore), .backup(.restore), .backup(.finishRestore), .maintenance(.confirmRewrap),
             .maintenance(.confirmWipe), .maintenance(.confirmDeparture), .maintenance(.anchorAudit):
             return

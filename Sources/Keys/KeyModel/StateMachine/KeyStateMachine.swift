@@ -36,7 +36,7 @@ package enum KeyStateMachine {
         defer { mark(command.header, at: position, isWrite: isCarriedOut && command.body.isWrite, in: &table) }
 
         guard let idempotency = command.header.idempotency else {
-            let outcome = outcome(of: command, gate, in: &table, enforcement, didUseApproval)
+            let outcome = outcome(of: command, inTerm: position.term, gate, in: &table, enforcement, didUseApproval)
             isCarriedOut = !outcome.isRejection
             return outcome
         }
@@ -48,12 +48,14 @@ package enum KeyStateMachine {
             }
             table.remove(record)
         }
-        var outcome = outcome(of: command, gate, in: &table, enforcement, didUseApproval)
+        var outcome = outcome(of: command, inTerm: position.term, gate, in: &table, enforcement, didUseApproval)
         isCarriedOut = !outcome.isRejection
         if case .rejected(.coded(let refusal)) = outcome {
-            // The proposer wraps anew, reads again or waits for approval, and repeats the request under the same key.
+            // The proposer wraps anew, reads again or waits, and repeats the request under the same key.
             let isRetried = refusal.code == .stale || refusal.code == .approvalRequired
-            if isRetried || refusal.reason == .resourceChanged { return outcome }
+            if isRetried || refusal.reason == .resourceChanged || refusal.reason == .noNewKeysWhileAlone {
+                return outcome
+            }
             outcome = .rejected(Rejection(storing: refusal, atFeatureLevel: table.featureLevel()))
         }
         table.put(
@@ -65,11 +67,12 @@ package enum KeyStateMachine {
     }
 
     private static func outcome<Table: KeyTable>(
-        of command: KeyCommand, _ gate: ApprovalGate, in table: inout Table, _ enforcement: PlacementEnforcement,
-        _ didUseApproval: ([UInt8], [String]) -> Void
+        of command: KeyCommand, inTerm term: UInt64, _ gate: ApprovalGate, in table: inout Table,
+        _ enforcement: PlacementEnforcement, _ didUseApproval: ([UInt8], [String]) -> Void
     ) -> CommandOutcome {
         do {
             try checkNotRestoring(command, in: &table)
+            try checkNotAlone(command.body, in: &table)
             try checkExpectedKey(of: command, in: &table)
             try checkNotAboutCopy(command.body, in: &table)
             try checkGeneration(command, in: &table)
@@ -79,12 +82,13 @@ package enum KeyStateMachine {
             let approval = try gate.admit(in: &table)
             // The command may replace the approvers.
             let voters = approval?.voters(approving: true, among: table.approvers()) ?? []
-            let outcome = try dispatch(command.body, gate, now: date, in: &table, enforcement)
+            let outcome = try dispatch(command.body, inTerm: term, gate, now: date, in: &table, enforcement)
             if let approval {
                 table.remove(approval)
                 didUseApproval(approval.id, voters)
             }
             noteNewKeys(of: command.body, in: &table)
+            noteUnshared(command.body, at: gate.index, in: &table)
             noteExport(of: command, approval: approval?.id ?? [], now: date, in: &table)
             return outcome
         } catch {
@@ -100,7 +104,7 @@ package enum KeyStateMachine {
     }
 
     private static func dispatch<Table: KeyTable>(
-        _ body: KeyCommand.Body, _ gate: ApprovalGate, now: Int64, in table: inout Table,
+        _ body: KeyCommand.Body, inTerm term: UInt64, _ gate: ApprovalGate, now: Int64, in table: inout Table,
         _ enforcement: PlacementEnforcement
     ) throws(Refusal) -> CommandOutcome {
         switch body {
@@ -135,6 +139,7 @@ package enum KeyStateMachine {
         case .raiseFeatureLevel(let level): return try raiseFeatureLevel(level, in: &table)
         case .assignReplicas(let assignment, let regions): return try assign(assignment, regions: regions, in: &table)
         case .close: return try close(&table)
+        case .beginMode(let change): return try beginMode(change, inTerm: term, now: now, in: &table)
         case .lifecycle(let command):
             return try apply(command, overriding: gate.command.header.overriddenClusters, now: now, in: &table)
         case .maintenance(let command): return try apply(command, gate, now: now, in: &table)

@@ -102,6 +102,8 @@ package struct PlacementRecord: Hashable, Sendable {
     package var partialRestore: PartialRestore?
     /// Holders that had no vote and are no longer assigned, sorted. From feature level `nonVoters` on.
     package var leavingNonVoters: [UInt64] = []
+    /// From feature level `twoRegions` on.
+    package var mode = ModeRecord()
 
     /// Nil while the placement is open.
     package var stage: Restoration.Stage? { restoration?.stage ?? (restoring.isEmpty ? nil : .loading) }

@@ -72,6 +72,8 @@ extension DirectoryGroup: StoredRow {
         previous = proto.previous
         departures = try proto.departures.map(Departure.init(_:))
         if proto.founder != 0 { founder = Founder(replica: proto.founder, term: proto.foundingTerm) }
+        regions = proto.regions
+        witness = try WitnessRecord(proto.witness)
     }
 
     package var proto: ProtoGroupRow {
@@ -85,6 +87,8 @@ extension DirectoryGroup: StoredRow {
         row.departures = departures.map(\.proto)
         row.founder = founder?.replica ?? 0
         row.foundingTerm = founder?.term ?? 0
+        row.regions = regions
+        if witness != WitnessRecord() { row.witness = witness.proto }
         return row
     }
 }

@@ -67,6 +67,8 @@ extension DirectoryCommand.Body {
             self = .setGroupHolders(id: row.id, voters: row.voters, nonVoters: row.nonVoters)
         case .noteRestore(let row): self = .succession(try SuccessionCommand(row))
         case .forgoRestore(let name): self = .succession(.forgoRestore(try legal(name, PlacementName.init(_:))))
+        case .goAlone(let row): self = .witness(WitnessCommand(row))
+        case .reportBoth(let row): self = .witness(WitnessCommand(row))
         }
     }
 
@@ -146,6 +148,7 @@ extension DirectoryCommand.Body {
             return .restorePolicy(row)
         case .adoptGroup(let adoption): return .adoptGroup(adoption.proto)
         case .succession(let change): return change.proto
+        case .witness(let command): return command.proto
         case .setGroupHolders(let id, let voters, let nonVoters):
             var row = ProtoDirectoryCommandRow.SetGroupHolders()
             row.id = id

@@ -94,6 +94,7 @@ extension KeyCommand.Body {
         case .assignReplicas(let row):
             self = .assignReplicas(ReplicaAssignment(row.assignment), regions: try row.regions.map(Region.init(_:)))
         case .close: self = .close
+        case .beginMode(let row): self = .beginMode(try ModeChange(row))
         case .transit(let row): self = .transit(try TransitCommand(row))
         case .backup(let row): self = .backup(try BackupCommand(row))
         case .access(let row): self = .access(try AccessCommand(row))
@@ -176,6 +177,7 @@ extension KeyCommand.Body {
                     $0.regions = regions.map(\.proto)
                 })
         case .close: return .close(true)
+        case .beginMode(let change): return .beginMode(change.proto)
         case .transit(let command): return .transit(command.proto)
         case .backup(let command): return .backup(command.proto)
         case .access(let command): return .access(command.proto)

@@ -13,6 +13,7 @@ extension Placement: StoredRow {
             leaderPreference: proto.leaderPreference, survive: survive, maxStaleness: proto.maxStalenessMs,
             servePlaintextAt: proto.servePlaintextAt)
         regions = proto.regions
+        newKeysWhileAlone = proto.newKeysWhileAlone
     }
 
     package var proto: ProtoPlacementRow {
@@ -26,6 +27,7 @@ extension Placement: StoredRow {
         row.maxStalenessMs = maxStaleness
         row.servePlaintextAt = servePlaintextAt
         row.regions = regions
+        row.newKeysWhileAlone = newKeysWhileAlone
         return row
     }
 }
@@ -64,6 +66,7 @@ extension PlacementRecord: StoredRow {
         if proto.hasRestoration { restoration = try Restoration(proto.restoration) }
         if proto.hasPartialRestore { partialRestore = try PartialRestore(proto.partialRestore) }
         leavingNonVoters = proto.leavingNonVoters
+        mode = ModeRecord(proto.mode)
     }
 
     package var proto: ProtoPlacementRecordRow {
@@ -77,6 +80,7 @@ extension PlacementRecord: StoredRow {
         if let restoration { row.restoration = restoration.proto }
         if let partialRestore { row.partialRestore = partialRestore.proto }
         row.leavingNonVoters = leavingNonVoters
+        if mode != ModeRecord() { row.mode = mode.proto }
         return row
     }
 }

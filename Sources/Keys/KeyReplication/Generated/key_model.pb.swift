@@ -50,6 +50,9 @@ package nonisolated struct ProtoPlacementRow: Sendable {
   /// from feature level 3 on
   package var regions: [String] = []
 
+  /// from feature level 6 on
+  package var newKeysWhileAlone: Bool = false
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -157,11 +160,116 @@ package nonisolated struct ProtoPlacementRecordRow: @unchecked Sendable {
     set {_uniqueStorage()._leavingNonVoters = newValue}
   }
 
+  /// from feature level 6 on
+  package var mode: ProtoModeRow {
+    get {_storage._mode ?? ProtoModeRow()}
+    set {_uniqueStorage()._mode = newValue}
+  }
+  /// Returns true if `mode` has been explicitly set.
+  package var hasMode: Bool {_storage._mode != nil}
+  /// Clears the value of `mode`. Subsequent reads from it will return its default value.
+  package mutating func clearMode() {_uniqueStorage()._mode = nil}
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
 
   fileprivate var _storage = _StorageClass.defaultInstance
+}
+
+package nonisolated struct ProtoWitnessLineageRow: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var origin: UInt64 = 0
+
+  package var recovery: UInt64 = 0
+
+  package var claim: UInt64 = 0
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+}
+
+package nonisolated struct ProtoModeRow: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var aloneIn: String = String()
+
+  package var term: UInt64 = 0
+
+  package var since: Int64 = 0
+
+  package var lineage: ProtoWitnessLineageRow {
+    get {_lineage ?? ProtoWitnessLineageRow()}
+    set {_lineage = newValue}
+  }
+  /// Returns true if `lineage` has been explicitly set.
+  package var hasLineage: Bool {self._lineage != nil}
+  /// Clears the value of `lineage`. Subsequent reads from it will return its default value.
+  package mutating func clearLineage() {self._lineage = nil}
+
+  package var unshared: [ProtoModeRow.Run] = []
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package nonisolated struct Run: Sendable {
+    // SwiftProtobuf.Message conformance is added in an extension below. See the
+    // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+    // methods supported on all messages.
+
+    package var lastIndex: UInt64 = 0
+
+    package var count: UInt64 = 0
+
+    package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+    package init() {}
+  }
+
+  package init() {}
+
+  fileprivate var _lineage: ProtoWitnessLineageRow? = nil
+}
+
+package nonisolated struct ProtoModeChangeRow: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var term: UInt64 = 0
+
+  package var mode: ProtoModeChangeRow.OneOf_Mode? = nil
+
+  package var aloneIn: String {
+    get {
+      if case .aloneIn(let v)? = mode {return v}
+      return String()
+    }
+    set {mode = .aloneIn(newValue)}
+  }
+
+  package var both: ProtoWitnessLineageRow {
+    get {
+      if case .both(let v)? = mode {return v}
+      return ProtoWitnessLineageRow()
+    }
+    set {mode = .both(newValue)}
+  }
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package nonisolated enum OneOf_Mode: Equatable, Sendable {
+    case aloneIn(String)
+    case both(ProtoWitnessLineageRow)
+
+  }
+
+  package init() {}
 }
 
 package nonisolated struct ProtoOriginRow: Sendable {
@@ -1584,6 +1692,15 @@ package nonisolated struct ProtoKeyCommandRow: @unchecked Sendable {
     set {_uniqueStorage()._body = .publication(newValue)}
   }
 
+  /// From feature level 6 on.
+  package var beginMode: ProtoModeChangeRow {
+    get {
+      if case .beginMode(let v)? = _storage._body {return v}
+      return ProtoModeChangeRow()
+    }
+    set {_uniqueStorage()._body = .beginMode(newValue)}
+  }
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package nonisolated enum OneOf_Body: Equatable, Sendable {
@@ -1621,6 +1738,8 @@ package nonisolated struct ProtoKeyCommandRow: @unchecked Sendable {
     case transit(ProtoTransitCommandRow)
     case object(ProtoObjectCommandRow)
     case publication(ProtoPublicationCommandRow)
+    /// From feature level 6 on.
+    case beginMode(ProtoModeChangeRow)
 
   }
 
@@ -3337,6 +3456,41 @@ package nonisolated struct ProtoGroupRow: Sendable {
 
   package var nonVoters: [UInt64] = []
 
+  /// From feature level 6 on.
+  package var regions: [String] = []
+
+  package var witness: ProtoWitnessRow {
+    get {_witness ?? ProtoWitnessRow()}
+    set {_witness = newValue}
+  }
+  /// Returns true if `witness` has been explicitly set.
+  package var hasWitness: Bool {self._witness != nil}
+  /// Clears the value of `witness`. Subsequent reads from it will return its default value.
+  package mutating func clearWitness() {self._witness = nil}
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _witness: ProtoWitnessRow? = nil
+}
+
+/// With neither `both` nor `alone_in`, no region may go on by itself.
+package nonisolated struct ProtoWitnessRow: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var both: Bool = false
+
+  package var aloneIn: String = String()
+
+  package var term: UInt64 = 0
+
+  package var bothTerm: UInt64 = 0
+
+  package var since: Int64 = 0
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -3795,6 +3949,22 @@ package nonisolated struct ProtoDirectoryCommandRow: @unchecked Sendable {
     set {_uniqueStorage()._body = .forgoRestore(newValue)}
   }
 
+  package var goAlone: ProtoDirectoryCommandRow.GoAlone {
+    get {
+      if case .goAlone(let v)? = _storage._body {return v}
+      return ProtoDirectoryCommandRow.GoAlone()
+    }
+    set {_uniqueStorage()._body = .goAlone(newValue)}
+  }
+
+  package var reportBoth: ProtoDirectoryCommandRow.ReportBoth {
+    get {
+      if case .reportBoth(let v)? = _storage._body {return v}
+      return ProtoDirectoryCommandRow.ReportBoth()
+    }
+    set {_uniqueStorage()._body = .reportBoth(newValue)}
+  }
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package nonisolated enum OneOf_Body: Equatable, Sendable {
@@ -3830,6 +4000,8 @@ package nonisolated struct ProtoDirectoryCommandRow: @unchecked Sendable {
     /// From feature level 6 on.
     case noteRestore(ProtoDirectoryCommandRow.NoteRestore)
     case forgoRestore(String)
+    case goAlone(ProtoDirectoryCommandRow.GoAlone)
+    case reportBoth(ProtoDirectoryCommandRow.ReportBoth)
 
   }
 
@@ -4120,6 +4292,60 @@ package nonisolated struct ProtoDirectoryCommandRow: @unchecked Sendable {
     fileprivate var _policy: ProtoPolicyRow? = nil
   }
 
+  package nonisolated struct GoAlone: Sendable {
+    // SwiftProtobuf.Message conformance is added in an extension below. See the
+    // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+    // methods supported on all messages.
+
+    package var group: UInt64 = 0
+
+    package var replica: UInt64 = 0
+
+    package var term: UInt64 = 0
+
+    package var lastLogTerm: UInt64 = 0
+
+    package var lineage: ProtoWitnessLineageRow {
+      get {_lineage ?? ProtoWitnessLineageRow()}
+      set {_lineage = newValue}
+    }
+    /// Returns true if `lineage` has been explicitly set.
+    package var hasLineage: Bool {self._lineage != nil}
+    /// Clears the value of `lineage`. Subsequent reads from it will return its default value.
+    package mutating func clearLineage() {self._lineage = nil}
+
+    package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+    package init() {}
+
+    fileprivate var _lineage: ProtoWitnessLineageRow? = nil
+  }
+
+  package nonisolated struct ReportBoth: Sendable {
+    // SwiftProtobuf.Message conformance is added in an extension below. See the
+    // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+    // methods supported on all messages.
+
+    package var group: UInt64 = 0
+
+    package var term: UInt64 = 0
+
+    package var lineage: ProtoWitnessLineageRow {
+      get {_lineage ?? ProtoWitnessLineageRow()}
+      set {_lineage = newValue}
+    }
+    /// Returns true if `lineage` has been explicitly set.
+    package var hasLineage: Bool {self._lineage != nil}
+    /// Clears the value of `lineage`. Subsequent reads from it will return its default value.
+    package mutating func clearLineage() {self._lineage = nil}
+
+    package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+    package init() {}
+
+    fileprivate var _lineage: ProtoWitnessLineageRow? = nil
+  }
+
   package nonisolated struct NoteRestore: Sendable {
     // SwiftProtobuf.Message conformance is added in an extension below. See the
     // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
@@ -4159,7 +4385,7 @@ fileprivate nonisolated let _protobuf_package = "claviger.keys.v1"
 
 nonisolated extension ProtoPlacementRow: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".PlacementRow"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}version\0\u{3}allowed_jurisdictions\0\u{1}replicas\0\u{3}leader_preference\0\u{1}survive\0\u{3}max_staleness_ms\0\u{3}serve_plaintext_at\0\u{1}regions\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}version\0\u{3}allowed_jurisdictions\0\u{1}replicas\0\u{3}leader_preference\0\u{1}survive\0\u{3}max_staleness_ms\0\u{3}serve_plaintext_at\0\u{1}regions\0\u{3}new_keys_while_alone\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -4176,6 +4402,7 @@ nonisolated extension ProtoPlacementRow: SwiftProtobuf.Message, SwiftProtobuf._M
       case 7: try { try decoder.decodeSingularInt64Field(value: &self.maxStalenessMs) }()
       case 8: try { try decoder.decodeRepeatedStringField(value: &self.servePlaintextAt) }()
       case 9: try { try decoder.decodeRepeatedStringField(value: &self.regions) }()
+      case 10: try { try decoder.decodeSingularBoolField(value: &self.newKeysWhileAlone) }()
       default: break
       }
     }
@@ -4209,6 +4436,9 @@ nonisolated extension ProtoPlacementRow: SwiftProtobuf.Message, SwiftProtobuf._M
     if !self.regions.isEmpty {
       try visitor.visitRepeatedStringField(value: self.regions, fieldNumber: 9)
     }
+    if self.newKeysWhileAlone != false {
+      try visitor.visitSingularBoolField(value: self.newKeysWhileAlone, fieldNumber: 10)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -4222,6 +4452,7 @@ nonisolated extension ProtoPlacementRow: SwiftProtobuf.Message, SwiftProtobuf._M
     if lhs.maxStalenessMs != rhs.maxStalenessMs {return false}
     if lhs.servePlaintextAt != rhs.servePlaintextAt {return false}
     if lhs.regions != rhs.regions {return false}
+    if lhs.newKeysWhileAlone != rhs.newKeysWhileAlone {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -4309,7 +4540,7 @@ nonisolated extension ProtoAssignmentRow: SwiftProtobuf.Message, SwiftProtobuf._
 
 nonisolated extension ProtoPlacementRecordRow: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".PlacementRecordRow"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}placement\0\u{1}regions\0\u{1}assignment\0\u{1}closed\0\u{1}restoring\0\u{1}generation\0\u{1}restoration\0\u{3}partial_restore\0\u{3}leaving_non_voters\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}placement\0\u{1}regions\0\u{1}assignment\0\u{1}closed\0\u{1}restoring\0\u{1}generation\0\u{1}restoration\0\u{3}partial_restore\0\u{3}leaving_non_voters\0\u{1}mode\0")
 
   fileprivate class _StorageClass {
     var _placement: ProtoPlacementRow? = nil
@@ -4321,6 +4552,7 @@ nonisolated extension ProtoPlacementRecordRow: SwiftProtobuf.Message, SwiftProto
     var _restoration: ProtoRestorationRow? = nil
     var _partialRestore: ProtoPartialRestoreRow? = nil
     var _leavingNonVoters: [UInt64] = []
+    var _mode: ProtoModeRow? = nil
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -4340,6 +4572,7 @@ nonisolated extension ProtoPlacementRecordRow: SwiftProtobuf.Message, SwiftProto
       _restoration = source._restoration
       _partialRestore = source._partialRestore
       _leavingNonVoters = source._leavingNonVoters
+      _mode = source._mode
     }
   }
 
@@ -4367,6 +4600,7 @@ nonisolated extension ProtoPlacementRecordRow: SwiftProtobuf.Message, SwiftProto
         case 7: try { try decoder.decodeSingularMessageField(value: &_storage._restoration) }()
         case 8: try { try decoder.decodeSingularMessageField(value: &_storage._partialRestore) }()
         case 9: try { try decoder.decodeRepeatedUInt64Field(value: &_storage._leavingNonVoters) }()
+        case 10: try { try decoder.decodeSingularMessageField(value: &_storage._mode) }()
         default: break
         }
       }
@@ -4406,6 +4640,9 @@ nonisolated extension ProtoPlacementRecordRow: SwiftProtobuf.Message, SwiftProto
       if !_storage._leavingNonVoters.isEmpty {
         try visitor.visitPackedUInt64Field(value: _storage._leavingNonVoters, fieldNumber: 9)
       }
+      try { if let v = _storage._mode {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 10)
+      } }()
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -4424,10 +4661,207 @@ nonisolated extension ProtoPlacementRecordRow: SwiftProtobuf.Message, SwiftProto
         if _storage._restoration != rhs_storage._restoration {return false}
         if _storage._partialRestore != rhs_storage._partialRestore {return false}
         if _storage._leavingNonVoters != rhs_storage._leavingNonVoters {return false}
+        if _storage._mode != rhs_storage._mode {return false}
         return true
       }
       if !storagesAreEqual {return false}
     }
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension ProtoWitnessLineageRow: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".WitnessLineageRow"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}origin\0\u{1}recovery\0\u{1}claim\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularUInt64Field(value: &self.origin) }()
+      case 2: try { try decoder.decodeSingularUInt64Field(value: &self.recovery) }()
+      case 3: try { try decoder.decodeSingularUInt64Field(value: &self.claim) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if self.origin != 0 {
+      try visitor.visitSingularUInt64Field(value: self.origin, fieldNumber: 1)
+    }
+    if self.recovery != 0 {
+      try visitor.visitSingularUInt64Field(value: self.recovery, fieldNumber: 2)
+    }
+    if self.claim != 0 {
+      try visitor.visitSingularUInt64Field(value: self.claim, fieldNumber: 3)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: ProtoWitnessLineageRow, rhs: ProtoWitnessLineageRow) -> Bool {
+    if lhs.origin != rhs.origin {return false}
+    if lhs.recovery != rhs.recovery {return false}
+    if lhs.claim != rhs.claim {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension ProtoModeRow: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".ModeRow"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}alone_in\0\u{1}term\0\u{1}since\0\u{1}lineage\0\u{1}unshared\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.aloneIn) }()
+      case 2: try { try decoder.decodeSingularUInt64Field(value: &self.term) }()
+      case 3: try { try decoder.decodeSingularInt64Field(value: &self.since) }()
+      case 4: try { try decoder.decodeSingularMessageField(value: &self._lineage) }()
+      case 5: try { try decoder.decodeRepeatedMessageField(value: &self.unshared) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if !self.aloneIn.isEmpty {
+      try visitor.visitSingularStringField(value: self.aloneIn, fieldNumber: 1)
+    }
+    if self.term != 0 {
+      try visitor.visitSingularUInt64Field(value: self.term, fieldNumber: 2)
+    }
+    if self.since != 0 {
+      try visitor.visitSingularInt64Field(value: self.since, fieldNumber: 3)
+    }
+    try { if let v = self._lineage {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 4)
+    } }()
+    if !self.unshared.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.unshared, fieldNumber: 5)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: ProtoModeRow, rhs: ProtoModeRow) -> Bool {
+    if lhs.aloneIn != rhs.aloneIn {return false}
+    if lhs.term != rhs.term {return false}
+    if lhs.since != rhs.since {return false}
+    if lhs._lineage != rhs._lineage {return false}
+    if lhs.unshared != rhs.unshared {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension ProtoModeRow.Run: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = ProtoModeRow.protoMessageName + ".Run"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}last_index\0\u{1}count\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularUInt64Field(value: &self.lastIndex) }()
+      case 2: try { try decoder.decodeSingularUInt64Field(value: &self.count) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if self.lastIndex != 0 {
+      try visitor.visitSingularUInt64Field(value: self.lastIndex, fieldNumber: 1)
+    }
+    if self.count != 0 {
+      try visitor.visitSingularUInt64Field(value: self.count, fieldNumber: 2)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: ProtoModeRow.Run, rhs: ProtoModeRow.Run) -> Bool {
+    if lhs.lastIndex != rhs.lastIndex {return false}
+    if lhs.count != rhs.count {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension ProtoModeChangeRow: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".ModeChangeRow"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}term\0\u{3}alone_in\0\u{1}both\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularUInt64Field(value: &self.term) }()
+      case 2: try {
+        var v: String?
+        try decoder.decodeSingularStringField(value: &v)
+        if let v = v {
+          if self.mode != nil {try decoder.handleConflictingOneOf()}
+          self.mode = .aloneIn(v)
+        }
+      }()
+      case 3: try {
+        var v: ProtoWitnessLineageRow?
+        var hadOneofValue = false
+        if let current = self.mode {
+          hadOneofValue = true
+          if case .both(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.mode = .both(v)
+        }
+      }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if self.term != 0 {
+      try visitor.visitSingularUInt64Field(value: self.term, fieldNumber: 1)
+    }
+    switch self.mode {
+    case .aloneIn?: try {
+      guard case .aloneIn(let v)? = self.mode else { preconditionFailure() }
+      try visitor.visitSingularStringField(value: v, fieldNumber: 2)
+    }()
+    case .both?: try {
+      guard case .both(let v)? = self.mode else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
+    }()
+    case nil: break
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: ProtoModeChangeRow, rhs: ProtoModeChangeRow) -> Bool {
+    if lhs.term != rhs.term {return false}
+    if lhs.mode != rhs.mode {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -6408,7 +6842,7 @@ nonisolated extension ProtoHeaderRow: SwiftProtobuf.Message, SwiftProtobuf._Mess
 
 nonisolated extension ProtoKeyCommandRow: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".KeyCommandRow"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}header\0\u{1}initialize\0\u{3}admit_holder\0\u{3}remove_holder\0\u{3}update_placement\0\u{3}begin_epoch\0\u{3}record_receipt\0\u{3}activate_epoch\0\u{3}retire_epoch\0\u{3}put_tenant_key\0\u{3}create_key\0\u{3}rotate_key\0\u{3}activate_version\0\u{3}disable_key\0\u{3}enable_key\0\u{3}set_tags\0\u{3}put_policy\0\u{3}delete_policy\0\u{3}raise_feature_level\0\u{3}assign_replicas\0\u{1}close\0\u{1}lifecycle\0\u{1}maintenance\0\u{1}backup\0\u{2}\u{10}access\0\u{4}\u{19}import_version\0\u{1}resources\0\u{3}change_tags\0\u{2}\u{3}transit\0\u{2}\u{a}secret\0\u{1}object\0\u{2}\u{3}publication\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}header\0\u{1}initialize\0\u{3}admit_holder\0\u{3}remove_holder\0\u{3}update_placement\0\u{3}begin_epoch\0\u{3}record_receipt\0\u{3}activate_epoch\0\u{3}retire_epoch\0\u{3}put_tenant_key\0\u{3}create_key\0\u{3}rotate_key\0\u{3}activate_version\0\u{3}disable_key\0\u{3}enable_key\0\u{3}set_tags\0\u{3}put_policy\0\u{3}delete_policy\0\u{3}raise_feature_level\0\u{3}assign_replicas\0\u{1}close\0\u{1}lifecycle\0\u{1}maintenance\0\u{1}backup\0\u{2}\u{10}access\0\u{4}\u{19}import_version\0\u{1}resources\0\u{3}change_tags\0\u{2}\u{3}transit\0\u{2}\u{a}secret\0\u{1}object\0\u{2}\u{3}publication\0\u{4}\u{6}begin_mode\0")
 
   fileprivate class _StorageClass {
     var _header: ProtoHeaderRow? = nil
@@ -6817,6 +7251,19 @@ nonisolated extension ProtoKeyCommandRow: SwiftProtobuf.Message, SwiftProtobuf._
             _storage._body = .publication(v)
           }
         }()
+        case 90: try {
+          var v: ProtoModeChangeRow?
+          var hadOneofValue = false
+          if let current = _storage._body {
+            hadOneofValue = true
+            if case .beginMode(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._body = .beginMode(v)
+          }
+        }()
         default: break
         }
       }
@@ -6956,6 +7403,10 @@ nonisolated extension ProtoKeyCommandRow: SwiftProtobuf.Message, SwiftProtobuf._
       case .publication?: try {
         guard case .publication(let v)? = _storage._body else { preconditionFailure() }
         try visitor.visitSingularMessageField(value: v, fieldNumber: 84)
+      }()
+      case .beginMode?: try {
+        guard case .beginMode(let v)? = _storage._body else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 90)
       }()
       case nil: break
       }
@@ -9717,7 +10168,7 @@ nonisolated extension ProtoDepartureRow: SwiftProtobuf.Message, SwiftProtobuf._M
 
 nonisolated extension ProtoGroupRow: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".GroupRow"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}placement\0\u{1}replicas\0\u{1}version\0\u{1}previous\0\u{1}departures\0\u{1}founder\0\u{3}founding_term\0\u{3}non_voters\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}placement\0\u{1}replicas\0\u{1}version\0\u{1}previous\0\u{1}departures\0\u{1}founder\0\u{3}founding_term\0\u{3}non_voters\0\u{1}regions\0\u{1}witness\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -9734,12 +10185,18 @@ nonisolated extension ProtoGroupRow: SwiftProtobuf.Message, SwiftProtobuf._Messa
       case 7: try { try decoder.decodeSingularUInt64Field(value: &self.founder) }()
       case 8: try { try decoder.decodeSingularUInt64Field(value: &self.foundingTerm) }()
       case 9: try { try decoder.decodeRepeatedUInt64Field(value: &self.nonVoters) }()
+      case 10: try { try decoder.decodeRepeatedStringField(value: &self.regions) }()
+      case 11: try { try decoder.decodeSingularMessageField(value: &self._witness) }()
       default: break
       }
     }
   }
 
   package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
     if self.id != 0 {
       try visitor.visitSingularUInt64Field(value: self.id, fieldNumber: 1)
     }
@@ -9767,6 +10224,12 @@ nonisolated extension ProtoGroupRow: SwiftProtobuf.Message, SwiftProtobuf._Messa
     if !self.nonVoters.isEmpty {
       try visitor.visitPackedUInt64Field(value: self.nonVoters, fieldNumber: 9)
     }
+    if !self.regions.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.regions, fieldNumber: 10)
+    }
+    try { if let v = self._witness {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 11)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -9780,6 +10243,58 @@ nonisolated extension ProtoGroupRow: SwiftProtobuf.Message, SwiftProtobuf._Messa
     if lhs.founder != rhs.founder {return false}
     if lhs.foundingTerm != rhs.foundingTerm {return false}
     if lhs.nonVoters != rhs.nonVoters {return false}
+    if lhs.regions != rhs.regions {return false}
+    if lhs._witness != rhs._witness {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension ProtoWitnessRow: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".WitnessRow"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}both\0\u{3}alone_in\0\u{1}term\0\u{3}both_term\0\u{1}since\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularBoolField(value: &self.both) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.aloneIn) }()
+      case 3: try { try decoder.decodeSingularUInt64Field(value: &self.term) }()
+      case 4: try { try decoder.decodeSingularUInt64Field(value: &self.bothTerm) }()
+      case 5: try { try decoder.decodeSingularInt64Field(value: &self.since) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if self.both != false {
+      try visitor.visitSingularBoolField(value: self.both, fieldNumber: 1)
+    }
+    if !self.aloneIn.isEmpty {
+      try visitor.visitSingularStringField(value: self.aloneIn, fieldNumber: 2)
+    }
+    if self.term != 0 {
+      try visitor.visitSingularUInt64Field(value: self.term, fieldNumber: 3)
+    }
+    if self.bothTerm != 0 {
+      try visitor.visitSingularUInt64Field(value: self.bothTerm, fieldNumber: 4)
+    }
+    if self.since != 0 {
+      try visitor.visitSingularInt64Field(value: self.since, fieldNumber: 5)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: ProtoWitnessRow, rhs: ProtoWitnessRow) -> Bool {
+    if lhs.both != rhs.both {return false}
+    if lhs.aloneIn != rhs.aloneIn {return false}
+    if lhs.term != rhs.term {return false}
+    if lhs.bothTerm != rhs.bothTerm {return false}
+    if lhs.since != rhs.since {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -10137,7 +10652,7 @@ nonisolated extension ProtoSuccessionRow: SwiftProtobuf.Message, SwiftProtobuf._
 
 nonisolated extension ProtoDirectoryCommandRow: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".DirectoryCommandRow"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}header\0\u{1}bootstrap\0\u{3}register_node\0\u{3}renew_node\0\u{3}put_region\0\u{3}put_placement\0\u{3}put_group\0\u{3}set_group_replicas\0\u{3}remove_node\0\u{3}raise_feature_level\0\u{3}set_operators\0\u{3}put_policy\0\u{3}delete_policy\0\u{3}announce_node\0\u{3}assign_endpoints\0\u{3}set_voters\0\u{3}settle_group\0\u{3}confirm_wipe\0\u{3}abandon_node\0\u{3}remove_placement\0\u{2}\u{14}revoke\0\u{1}unrevoke\0\u{3}claim_group\0\u{3}restore_federation\0\u{3}restore_policy\0\u{3}set_group_holders\0\u{3}adopt_group\0\u{4}\u{4}note_restore\0\u{3}forgo_restore\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}header\0\u{1}bootstrap\0\u{3}register_node\0\u{3}renew_node\0\u{3}put_region\0\u{3}put_placement\0\u{3}put_group\0\u{3}set_group_replicas\0\u{3}remove_node\0\u{3}raise_feature_level\0\u{3}set_operators\0\u{3}put_policy\0\u{3}delete_policy\0\u{3}announce_node\0\u{3}assign_endpoints\0\u{3}set_voters\0\u{3}settle_group\0\u{3}confirm_wipe\0\u{3}abandon_node\0\u{3}remove_placement\0\u{2}\u{14}revoke\0\u{1}unrevoke\0\u{3}claim_group\0\u{3}restore_federation\0\u{3}restore_policy\0\u{3}set_group_holders\0\u{3}adopt_group\0\u{4}\u{4}note_restore\0\u{3}forgo_restore\0\u{3}go_alone\0\u{3}report_both\0")
 
   fileprivate class _StorageClass {
     var _header: ProtoHeaderRow? = nil
@@ -10507,6 +11022,32 @@ nonisolated extension ProtoDirectoryCommandRow: SwiftProtobuf.Message, SwiftProt
             _storage._body = .forgoRestore(v)
           }
         }()
+        case 52: try {
+          var v: ProtoDirectoryCommandRow.GoAlone?
+          var hadOneofValue = false
+          if let current = _storage._body {
+            hadOneofValue = true
+            if case .goAlone(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._body = .goAlone(v)
+          }
+        }()
+        case 53: try {
+          var v: ProtoDirectoryCommandRow.ReportBoth?
+          var hadOneofValue = false
+          if let current = _storage._body {
+            hadOneofValue = true
+            if case .reportBoth(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._body = .reportBoth(v)
+          }
+        }()
         default: break
         }
       }
@@ -10634,6 +11175,14 @@ nonisolated extension ProtoDirectoryCommandRow: SwiftProtobuf.Message, SwiftProt
       case .forgoRestore?: try {
         guard case .forgoRestore(let v)? = _storage._body else { preconditionFailure() }
         try visitor.visitSingularStringField(value: v, fieldNumber: 51)
+      }()
+      case .goAlone?: try {
+        guard case .goAlone(let v)? = _storage._body else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 52)
+      }()
+      case .reportBoth?: try {
+        guard case .reportBoth(let v)? = _storage._body else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 53)
       }()
       case nil: break
       }
@@ -11308,6 +11857,104 @@ nonisolated extension ProtoDirectoryCommandRow.RestorePolicy: SwiftProtobuf.Mess
     if lhs._policy != rhs._policy {return false}
     if lhs.backup != rhs.backup {return false}
     if lhs.last != rhs.last {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension ProtoDirectoryCommandRow.GoAlone: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = ProtoDirectoryCommandRow.protoMessageName + ".GoAlone"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}group\0\u{1}replica\0\u{1}term\0\u{3}last_log_term\0\u{1}lineage\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularUInt64Field(value: &self.group) }()
+      case 2: try { try decoder.decodeSingularUInt64Field(value: &self.replica) }()
+      case 3: try { try decoder.decodeSingularUInt64Field(value: &self.term) }()
+      case 4: try { try decoder.decodeSingularUInt64Field(value: &self.lastLogTerm) }()
+      case 5: try { try decoder.decodeSingularMessageField(value: &self._lineage) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if self.group != 0 {
+      try visitor.visitSingularUInt64Field(value: self.group, fieldNumber: 1)
+    }
+    if self.replica != 0 {
+      try visitor.visitSingularUInt64Field(value: self.replica, fieldNumber: 2)
+    }
+    if self.term != 0 {
+      try visitor.visitSingularUInt64Field(value: self.term, fieldNumber: 3)
+    }
+    if self.lastLogTerm != 0 {
+      try visitor.visitSingularUInt64Field(value: self.lastLogTerm, fieldNumber: 4)
+    }
+    try { if let v = self._lineage {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 5)
+    } }()
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: ProtoDirectoryCommandRow.GoAlone, rhs: ProtoDirectoryCommandRow.GoAlone) -> Bool {
+    if lhs.group != rhs.group {return false}
+    if lhs.replica != rhs.replica {return false}
+    if lhs.term != rhs.term {return false}
+    if lhs.lastLogTerm != rhs.lastLogTerm {return false}
+    if lhs._lineage != rhs._lineage {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension ProtoDirectoryCommandRow.ReportBoth: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = ProtoDirectoryCommandRow.protoMessageName + ".ReportBoth"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}group\0\u{1}term\0\u{1}lineage\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularUInt64Field(value: &self.group) }()
+      case 2: try { try decoder.decodeSingularUInt64Field(value: &self.term) }()
+      case 3: try { try decoder.decodeSingularMessageField(value: &self._lineage) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if self.group != 0 {
+      try visitor.visitSingularUInt64Field(value: self.group, fieldNumber: 1)
+    }
+    if self.term != 0 {
+      try visitor.visitSingularUInt64Field(value: self.term, fieldNumber: 2)
+    }
+    try { if let v = self._lineage {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
+    } }()
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: ProtoDirectoryCommandRow.ReportBoth, rhs: ProtoDirectoryCommandRow.ReportBoth) -> Bool {
+    if lhs.group != rhs.group {return false}
+    if lhs.term != rhs.term {return false}
+    if lhs._lineage != rhs._lineage {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -64,7 +64,9 @@ package struct RecoveredHistory: Sendable {
         if view.featureLevel >= FeatureLevel.safeRestores {
             let origin = Restoration.Origin(
                 backup: "", group: plan.group, position: plan.best.log.position, time: plan.confirmedAt)
-            let close = RestoreStep.close(origin, request.opening, lost: unknownDisks)
+            var opening = request.opening
+            if plan.mustHold { opening.holds = true }
+            let close = RestoreStep.close(origin, opening, lost: unknownDisks)
             start.command = KeyCommandCodec.encode(KeyCommand(.backup(.restoration(close)), header: header))
         }
         return [evidence.hasClaims ? .claim(claim) : .fenceOneByOne(lost), .goOnAlone(start)]

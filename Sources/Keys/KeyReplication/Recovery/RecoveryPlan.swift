@@ -1,5 +1,7 @@
 package import KeyModel
 import Raft
+import Sovereignty
+import TimeFormats
 
 /// What is left of a group that has lost its majority, as one survivor sees it. Times are milliseconds since 1970.
 package struct RecoveryPlan: Sendable {
@@ -24,6 +26,9 @@ package struct RecoveryPlan: Sendable {
     package var placementsInNeed: [String] = []
     /// Lost nodes that are back already, as their next incarnation.
     package var returned: [String] = []
+    /// Whether a lost region may have worked alone. Nothing tells for how long, so no export proves that all of its
+    /// revocations are known, and the placement ends held.
+    package private(set) var mustHold = false
     package var isDone = false
 
     package var survivors: [(node: String, log: LogReport)] { survey.survivors }
@@ -50,6 +55,7 @@ package struct RecoveryPlan: Sendable {
                 "receipts may omit a disk that became a holder after node \(evidence.node) was fenced: once every "
                     + "placement is recovered, destroy the unused disks of all nodes")
         }
+        if let row = evidence.row { noteLostRegion(of: row, in: evidence.directory) }
         noteOtherPlacements(in: evidence.directory, without: survey.lost.map(\.replica.rawValue))
         if let view = evidence.placement?.view {
             backupLocations = view.escrows.max { $0.lastBackupAt < $1.lastBackupAt }?.locations ?? []
@@ -60,6 +66,24 @@ package struct RecoveryPlan: Sendable {
             lastCommandAt = evidence.directory.cluster?.clock ?? 0
             history.trail = evidence.directory.cluster?.trail ?? Trail()
         }
+    }
+
+    /// A record without failover may have lost a grant, in the recovery of the directory or by an earlier claim.
+    private mutating func noteLostRegion(of row: DirectoryGroup, in state: DirectoryState) {
+        let voters = survivors.compactMap { state.node(named: $0.node) }.filter {
+            row.possibleVoters.contains($0.number)
+        }
+        let suspects = row.witness.mode == .noFailover ? row.regions : [row.witness.mode.region].compactMap(\.self)
+        guard let region = suspects.first(where: { !voters.map(\.region).contains($0) }) else { return }
+        mustHold = true
+        let since = TimestampFormat.text(seconds: row.witness.since / 1000)
+        let past = row.witness.mode == .noFailover ? "may have worked alone" : "has worked alone since \(since)"
+        warnings.append(
+            "region \(region) \(past), and no survivor has those writes: bring it back if you can. Otherwise keep its "
+                + "disks, and give `claviger recover` its last backup and its audit exports")
+        warnings.append(
+            "the placement ends held: repeat what was disabled or revoked in \(region), and then run "
+                + "`claviger placement open \(row.placement)`")
     }
 
     /// A fence is on a node, so it takes a voter from every placement that the node holds.
@@ -77,7 +101,8 @@ package struct RecoveryPlan: Sendable {
             }
             guard !hit.isEmpty, !isRecovered else { continue }
             let names = hit.joined(separator: ", ")
-            guard left.count <= other.nodes.count / 2 else {
+            let electorate = state.electorate(of: other.replicas.map { ReplicaID($0) }, in: other.id)
+            guard !electorate.canGoOn(with: { voter in left.contains { $0.number == voter.node } }) else {
                 warnings.append("placement \(other.placement) loses the replicas of \(names) too")
                 continue
             }

@@ -66,8 +66,8 @@ package struct SurvivorSurvey: Sendable {
             lost = state.nodes(givenUpBy: evidence.replica.node).map { ($0.name, ReplicaID($0.replica)) }
             silentLearners = []
         }
-        hasMajority = [candidates.members.voters, candidates.members.votersOutgoing].allSatisfy { voters in
-            voters.isEmpty || voters.count(where: working.contains) > voters.count / 2
+        hasMajority = modes(of: candidates.members, witness: evidence.row?.witness).contains { mode in
+            candidates.members.quorum(in: mode).outcome(working.contains) == .won
         }
         isAtNonVoter = Self.nonVoters(evidence).contains(evidence.replica.node)
         // Every survivor must come to the same order, so only the directory says who has no vote here.
@@ -75,6 +75,15 @@ package struct SurvivorSurvey: Sendable {
         let rank = { (node: String) in last.contains(node) ? 0 : 1 }
         survivors.sort { ($0.log.position, rank($0.node), $1.node) > ($1.log.position, rank($1.node), $0.node) }
         putClaimantFirst(evidence)
+    }
+
+    /// Those in which the survivors could be elected. A region that would get a grant needs no recovery.
+    private func modes(of members: Membership, witness: WitnessRecord?) -> [QuorumMode] {
+        let lastTerm = survivors.map(\.log.last.term.rawValue).max() ?? 0
+        let granted = (members.regions + members.regionsOutgoing).map(\.name).filter { region in
+            witness.map { $0.objection(toAlone: region, in: $0.term + 1, lastLogTerm: lastTerm) == nil } ?? false
+        }
+        return [.both] + granted.map(QuorumMode.alone)
     }
 
     /// The directory refuses every other claim, because the claimant may begin its history at any moment. A longer

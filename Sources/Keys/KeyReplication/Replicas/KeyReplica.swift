@@ -124,6 +124,16 @@ package final class KeyReplica: ReplicatedStateMachine {
         return change.removed.isEmpty || isOneLeft
     }
 
+    /// The commands may never be committed. A replica is elected with them, though, and then commits them.
+    package func witnessLineage(after commands: [LoggedCommand]) -> WitnessLineage? {
+        var mode = view.placement?.mode ?? ModeRecord()
+        for command in commands {
+            guard case .beginMode(let change)? = (try? KeyCommandCodec.decode(command.payload))?.body else { continue }
+            mode = mode.applying(change, inTerm: command.term.rawValue, at: 0) ?? mode
+        }
+        return mode.lineage
+    }
+
     package func didCommit(_ changes: TableChanges, at position: LogPosition) {
         release = view.update(changes, decoded: cache.keys, dropsContents: cache.hasDroppedContents, at: position)
         cache.committed()

@@ -36,19 +36,19 @@ package enum LeaderStep: Hashable, Sendable {
             }
             // A sole voter has the only copy, so a node that is back must not wait for one that may never return.
             guard status.membership.voters.count == 1, view.placement != nil, admitted.count < holders.count,
-                let command = Self.preparation(of: group, placement, holders, in: state, view: view)
+                let command = Self.preparation(of: group, placement, holders, in: state, view: view, status: status)
             else { return nil }
             self = .propose(command)
             return
         }
-        if let command = Self.preparation(of: group, placement, holders, in: state, view: view) {
+        if let command = Self.preparation(of: group, placement, holders, in: state, view: view, status: status) {
             self = .propose(command)
             return
         }
         let epochs = view.openEpochs
         let waiting = group.replicas.filter { replica in epochs.contains { $0.isMissing(at: replica) } }
         let plan = MembershipPlan(
-            of: group, view: view, waiting: waiting.map { ReplicaID($0) },
+            of: group, in: state, view: view, waiting: waiting.map { ReplicaID($0) },
             domains: state.domains(placement.survive, of: status.membership))
         let step = plan.next(from: status)
         guard step != .wait else { return nil }
@@ -75,7 +75,8 @@ package enum LeaderStep: Hashable, Sendable {
 
     /// What the group's rows must say before its members change.
     private static func preparation(
-        of group: DirectoryGroup, _ placement: Placement, _ holders: [Holder], in state: DirectoryState, view: KeyView
+        of group: DirectoryGroup, _ placement: Placement, _ holders: [Holder], in state: DirectoryState, view: KeyView,
+        status: GroupStatus
     ) -> KeyCommand.Body? {
         guard let record = view.placement else {
             // Until there is an assignment, every holder counts as a voter.
@@ -84,7 +85,11 @@ package enum LeaderStep: Hashable, Sendable {
         }
         // Every node of the directory, so every holder, was asked before the directory's level rose.
         if let level = state.cluster?.featureLevel, view.featureLevel < level { return .raiseFeatureLevel(level) }
-        if record.placement.version < placement.version { return .updatePlacement(placement, regions: state.regions) }
+        // The rule of two regions protects epochs and new keys for as long as one of them can go alone.
+        let keepsRule = status.membership.hasRegions && record.placement.hasTwoRegions && !placement.hasTwoRegions
+        if record.placement.version < placement.version, !keepsRule {
+            return .updatePlacement(placement, regions: state.regions)
+        }
         if view.featureLevel >= FeatureLevel.reconfiguration, record.assignment?.version ?? 1 < group.version {
             let assignment = ReplicaAssignment(
                 version: group.version, replicas: group.replicas, nonVoters: group.nonVoters)
@@ -107,11 +112,15 @@ package enum LeaderStep: Hashable, Sendable {
 
 extension MembershipPlan {
     /// For a placement's group. Its non-voters are learners for good, once the group's rows have them as holders.
-    package init(of group: DirectoryGroup, view: KeyView, waiting: [ReplicaID] = [], domains: [UInt16: String] = [:]) {
+    package init(
+        of group: DirectoryGroup, in state: DirectoryState, view: KeyView, waiting: [ReplicaID] = [],
+        domains: [UInt16: String] = [:]
+    ) {
         self.init(
             voters: group.replicas.map { ReplicaID($0) },
             learners: group.nonVoters.filter { view.holder($0) != nil }.map { ReplicaID($0) }, waiting: waiting,
             domains: domains)
+        regions = state.regionsOfNodes(in: group)
     }
 
     /// For the directory's own group: the present incarnation of every node in service. Founders that have not
@@ -132,7 +141,22 @@ extension MembershipPlan {
     }
 }
 
+extension Membership {
+    /// The first members of a placement's group.
+    package init(founding group: DirectoryGroup, in state: DirectoryState) {
+        var plan = MembershipPlan(voters: group.replicas.map { ReplicaID($0) }.sorted())
+        plan.regions = state.regionsOfNodes(in: group)
+        self.init(voters: plan.voters)
+        regions = plan.divided(plan.voters) ?? []
+    }
+}
+
 extension DirectoryState {
+    /// By node number. Empty unless the group is to be in two regions.
+    fileprivate func regionsOfNodes(in group: DirectoryGroup) -> [UInt16: String] {
+        group.hasTwoRegions ? Dictionary(nodes.map { ($0.number, $0.region) }) { first, _ in first } : [:]
+    }
+
     /// The members' failure domains of one kind, by node number. Empty for nodes, since any three voters survive the
     /// loss of one.
     fileprivate func domains(_ kind: FailureDomain, of members: Membership) -> [UInt16: String] {

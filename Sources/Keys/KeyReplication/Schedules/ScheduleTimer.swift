@@ -47,7 +47,8 @@ package struct ScheduleTimer: Sendable {
     package mutating func look(at view: KeyView, turn: Int, monotonic: Int64, now: Int64) -> (due: [Due], wait: Int64?)
     {
         let elapsed = view.lifecycle.elapsed
-        let isOpen = view.rules.stage == nil && view.placement?.restoreRefusal == nil
+        // While a region is alone, a value that only it has is a risk that nobody has asked for.
+        let isOpen = view.rules.stage == nil && view.placement?.restoreRefusal == nil && view.placement?.isAlone != true
         var next: [ResourceID: Watch] = [:]
         var due: [Due] = []
         var wait: Int64?

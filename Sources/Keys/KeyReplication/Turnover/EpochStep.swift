@@ -73,7 +73,8 @@ package enum EpochStep: Hashable, Sendable {
             steps.append(.propose(.retireEpoch(oldest.number)))
         }
         let last = view.epochStatus.last.rawValue
-        let isDue = needed.isEmpty || needed.count == 1 && isOver(needed[0], of: epochs, in: view, now: now)
+        let mayTurnOver = needed.count == 1 && !placement.isAlone
+        let isDue = needed.isEmpty || mayTurnOver && isOver(needed[0], of: epochs, in: view, now: now)
         let isLost = needed.last.map { lacking.contains($0.number) && isLostUnused($0, in: view) } ?? false
         if last < .max, isDue || isLost { steps.append(.begin(EpochNumber(last + 1))) }
         return steps

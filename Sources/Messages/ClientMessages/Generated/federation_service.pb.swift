@@ -206,54 +206,139 @@ package nonisolated struct Claviger_V1_Node: Sendable {
   fileprivate var _api: Claviger_V1_Endpoint? = nil
 }
 
-package nonisolated struct Claviger_V1_Placement: Sendable {
+package nonisolated struct Claviger_V1_Placement: @unchecked Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  package var name: String = String()
+  package var name: String {
+    get {_storage._name}
+    set {_uniqueStorage()._name = newValue}
+  }
 
-  package var jurisdictions: [String] = []
+  package var jurisdictions: [String] {
+    get {_storage._jurisdictions}
+    set {_uniqueStorage()._jurisdictions = newValue}
+  }
 
   /// Names of the nodes that may serve its keys: the voters, then the non-voters that have the epoch keys in use.
-  package var holders: [String] = []
+  package var holders: [String] {
+    get {_storage._holders}
+    set {_uniqueStorage()._holders = newValue}
+  }
 
   /// The node that leads, as last known; a hint.
-  package var leader: String = String()
+  package var leader: String {
+    get {_storage._leader}
+    set {_uniqueStorage()._leader = newValue}
+  }
 
-  package var preferredRegion: String = String()
+  package var preferredRegion: String {
+    get {_storage._preferredRegion}
+    set {_uniqueStorage()._preferredRegion = newValue}
+  }
 
-  package var replicas: UInt32 = 0
+  package var replicas: UInt32 {
+    get {_storage._replicas}
+    set {_uniqueStorage()._replicas = newValue}
+  }
 
-  package var group: UInt64 = 0
+  package var group: UInt64 {
+    get {_storage._group}
+    set {_uniqueStorage()._group = newValue}
+  }
 
-  package var maximumStalenessMilliseconds: UInt64 = 0
+  package var maximumStalenessMilliseconds: UInt64 {
+    get {_storage._maximumStalenessMilliseconds}
+    set {_uniqueStorage()._maximumStalenessMilliseconds = newValue}
+  }
 
   /// Nodes that held it: those that still have to wipe their replica, those that have confirmed it, and those that were
   /// given up without.
-  package var wiping: [String] = []
+  package var wiping: [String] {
+    get {_storage._wiping}
+    set {_uniqueStorage()._wiping = newValue}
+  }
 
-  package var wiped: [String] = []
+  package var wiped: [String] {
+    get {_storage._wiped}
+    set {_uniqueStorage()._wiped = newValue}
+  }
 
-  package var abandoned: [String] = []
+  package var abandoned: [String] {
+    get {_storage._abandoned}
+    set {_uniqueStorage()._abandoned = newValue}
+  }
 
   /// The largest failure that leaves it a majority: "node", "region" or "cloud". Empty from nodes before 0.3.
-  package var survive: String = String()
+  package var survive: String {
+    get {_storage._survive}
+    set {_uniqueStorage()._survive = newValue}
+  }
 
   /// Only holders whose regions have no other jurisdictions serve calls with plaintext. A holder answers with the rule in
   /// force. Another node answers with that of the topology, which is looser while it waits for approval. Empty from nodes
   /// before 0.3.
-  package var servePlaintextAt: [String] = []
+  package var servePlaintextAt: [String] {
+    get {_storage._servePlaintextAt}
+    set {_uniqueStorage()._servePlaintextAt = newValue}
+  }
 
   /// All nodes that are assigned to hold it without a vote, whether they can serve or not.
-  package var nonVoters: [String] = []
+  package var nonVoters: [String] {
+    get {_storage._nonVoters}
+    set {_uniqueStorage()._nonVoters = newValue}
+  }
 
   /// Nodes in neither list that may have a replica and audit records while the holders change: those that are to get a
   /// vote, and non-voters that are leaving.
-  package var changing: [String] = []
+  package var changing: [String] {
+    get {_storage._changing}
+    set {_uniqueStorage()._changing = newValue}
+  }
 
   /// The federation that this one has replaced had the placement, and nothing was restored into it yet.
-  package var awaitsRestore: Bool = false
+  package var awaitsRestore: Bool {
+    get {_storage._awaitsRestore}
+    set {_uniqueStorage()._awaitsRestore = newValue}
+  }
+
+  /// Absent unless each of two regions has half of its voters.
+  package var twoRegions: Claviger_V1_TwoRegions {
+    get {_storage._twoRegions ?? Claviger_V1_TwoRegions()}
+    set {_uniqueStorage()._twoRegions = newValue}
+  }
+  /// Returns true if `twoRegions` has been explicitly set.
+  package var hasTwoRegions: Bool {_storage._twoRegions != nil}
+  /// Clears the value of `twoRegions`. Subsequent reads from it will return its default value.
+  package mutating func clearTwoRegions() {_uniqueStorage()._twoRegions = nil}
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _storage = _StorageClass.defaultInstance
+}
+
+/// What the directory, as the witness, has on record for a placement in two regions.
+package nonisolated struct Claviger_V1_TwoRegions: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var regions: [String] = []
+
+  /// Both regions have every write.
+  package var eitherMayGoOn: Bool = false
+
+  /// The region that has gone on without the other one. If this is empty too, no region may go on alone.
+  package var aloneIn: String = String()
+
+  /// When that began, in milliseconds since 1970.
+  package var since: Int64 = 0
+
+  /// Whether keys and secrets can be made while a region is alone.
+  package var newKeysWhileAlone: Bool = false
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -382,6 +467,12 @@ package nonisolated struct Claviger_V1_Group: @unchecked Sendable {
   package var hasDiverged_p: Bool {
     get {_storage._hasDiverged_p}
     set {_uniqueStorage()._hasDiverged_p = newValue}
+  }
+
+  /// The answering node leads, and its region commits without the other one.
+  package var leadsAlone: Bool {
+    get {_storage._leadsAlone}
+    set {_uniqueStorage()._leadsAlone = newValue}
   }
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
@@ -1275,7 +1366,189 @@ nonisolated extension Claviger_V1_Node: SwiftProtobuf.Message, SwiftProtobuf._Me
 
 nonisolated extension Claviger_V1_Placement: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".Placement"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}jurisdictions\0\u{1}holders\0\u{1}leader\0\u{3}preferred_region\0\u{1}replicas\0\u{1}group\0\u{3}maximum_staleness_milliseconds\0\u{1}wiping\0\u{1}wiped\0\u{1}abandoned\0\u{1}survive\0\u{3}serve_plaintext_at\0\u{3}non_voters\0\u{1}changing\0\u{3}awaits_restore\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}jurisdictions\0\u{1}holders\0\u{1}leader\0\u{3}preferred_region\0\u{1}replicas\0\u{1}group\0\u{3}maximum_staleness_milliseconds\0\u{1}wiping\0\u{1}wiped\0\u{1}abandoned\0\u{1}survive\0\u{3}serve_plaintext_at\0\u{3}non_voters\0\u{1}changing\0\u{3}awaits_restore\0\u{3}two_regions\0")
+
+  fileprivate class _StorageClass {
+    var _name: String = String()
+    var _jurisdictions: [String] = []
+    var _holders: [String] = []
+    var _leader: String = String()
+    var _preferredRegion: String = String()
+    var _replicas: UInt32 = 0
+    var _group: UInt64 = 0
+    var _maximumStalenessMilliseconds: UInt64 = 0
+    var _wiping: [String] = []
+    var _wiped: [String] = []
+    var _abandoned: [String] = []
+    var _survive: String = String()
+    var _servePlaintextAt: [String] = []
+    var _nonVoters: [String] = []
+    var _changing: [String] = []
+    var _awaitsRestore: Bool = false
+    var _twoRegions: Claviger_V1_TwoRegions? = nil
+
+      // This property is used as the initial default value for new instances of the type.
+      // The type itself is protecting the reference to its storage via CoW semantics.
+      // This will force a copy to be made of this reference when the first mutation occurs;
+      // hence, it is safe to mark this as `nonisolated(unsafe)`.
+      static nonisolated(unsafe) let defaultInstance = _StorageClass()
+
+    private init() {}
+
+    init(copying source: _StorageClass) {
+      _name = source._name
+      _jurisdictions = source._jurisdictions
+      _holders = source._holders
+      _leader = source._leader
+      _preferredRegion = source._preferredRegion
+      _replicas = source._replicas
+      _group = source._group
+      _maximumStalenessMilliseconds = source._maximumStalenessMilliseconds
+      _wiping = source._wiping
+      _wiped = source._wiped
+      _abandoned = source._abandoned
+      _survive = source._survive
+      _servePlaintextAt = source._servePlaintextAt
+      _nonVoters = source._nonVoters
+      _changing = source._changing
+      _awaitsRestore = source._awaitsRestore
+      _twoRegions = source._twoRegions
+    }
+  }
+
+  fileprivate mutating func _uniqueStorage() -> _StorageClass {
+    if !isKnownUniquelyReferenced(&_storage) {
+      _storage = _StorageClass(copying: _storage)
+    }
+    return _storage
+  }
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    _ = _uniqueStorage()
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      while let fieldNumber = try decoder.nextFieldNumber() {
+        // The use of inline closures is to circumvent an issue where the compiler
+        // allocates stack space for every case branch when no optimizations are
+        // enabled. https://github.com/apple/swift-protobuf/issues/1034
+        switch fieldNumber {
+        case 1: try { try decoder.decodeSingularStringField(value: &_storage._name) }()
+        case 2: try { try decoder.decodeRepeatedStringField(value: &_storage._jurisdictions) }()
+        case 3: try { try decoder.decodeRepeatedStringField(value: &_storage._holders) }()
+        case 4: try { try decoder.decodeSingularStringField(value: &_storage._leader) }()
+        case 5: try { try decoder.decodeSingularStringField(value: &_storage._preferredRegion) }()
+        case 6: try { try decoder.decodeSingularUInt32Field(value: &_storage._replicas) }()
+        case 7: try { try decoder.decodeSingularUInt64Field(value: &_storage._group) }()
+        case 8: try { try decoder.decodeSingularUInt64Field(value: &_storage._maximumStalenessMilliseconds) }()
+        case 9: try { try decoder.decodeRepeatedStringField(value: &_storage._wiping) }()
+        case 10: try { try decoder.decodeRepeatedStringField(value: &_storage._wiped) }()
+        case 11: try { try decoder.decodeRepeatedStringField(value: &_storage._abandoned) }()
+        case 12: try { try decoder.decodeSingularStringField(value: &_storage._survive) }()
+        case 13: try { try decoder.decodeRepeatedStringField(value: &_storage._servePlaintextAt) }()
+        case 14: try { try decoder.decodeRepeatedStringField(value: &_storage._nonVoters) }()
+        case 15: try { try decoder.decodeRepeatedStringField(value: &_storage._changing) }()
+        case 16: try { try decoder.decodeSingularBoolField(value: &_storage._awaitsRestore) }()
+        case 17: try { try decoder.decodeSingularMessageField(value: &_storage._twoRegions) }()
+        default: break
+        }
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every if/case branch local when no optimizations
+      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+      // https://github.com/apple/swift-protobuf/issues/1182
+      if !_storage._name.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._name, fieldNumber: 1)
+      }
+      if !_storage._jurisdictions.isEmpty {
+        try visitor.visitRepeatedStringField(value: _storage._jurisdictions, fieldNumber: 2)
+      }
+      if !_storage._holders.isEmpty {
+        try visitor.visitRepeatedStringField(value: _storage._holders, fieldNumber: 3)
+      }
+      if !_storage._leader.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._leader, fieldNumber: 4)
+      }
+      if !_storage._preferredRegion.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._preferredRegion, fieldNumber: 5)
+      }
+      if _storage._replicas != 0 {
+        try visitor.visitSingularUInt32Field(value: _storage._replicas, fieldNumber: 6)
+      }
+      if _storage._group != 0 {
+        try visitor.visitSingularUInt64Field(value: _storage._group, fieldNumber: 7)
+      }
+      if _storage._maximumStalenessMilliseconds != 0 {
+        try visitor.visitSingularUInt64Field(value: _storage._maximumStalenessMilliseconds, fieldNumber: 8)
+      }
+      if !_storage._wiping.isEmpty {
+        try visitor.visitRepeatedStringField(value: _storage._wiping, fieldNumber: 9)
+      }
+      if !_storage._wiped.isEmpty {
+        try visitor.visitRepeatedStringField(value: _storage._wiped, fieldNumber: 10)
+      }
+      if !_storage._abandoned.isEmpty {
+        try visitor.visitRepeatedStringField(value: _storage._abandoned, fieldNumber: 11)
+      }
+      if !_storage._survive.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._survive, fieldNumber: 12)
+      }
+      if !_storage._servePlaintextAt.isEmpty {
+        try visitor.visitRepeatedStringField(value: _storage._servePlaintextAt, fieldNumber: 13)
+      }
+      if !_storage._nonVoters.isEmpty {
+        try visitor.visitRepeatedStringField(value: _storage._nonVoters, fieldNumber: 14)
+      }
+      if !_storage._changing.isEmpty {
+        try visitor.visitRepeatedStringField(value: _storage._changing, fieldNumber: 15)
+      }
+      if _storage._awaitsRestore != false {
+        try visitor.visitSingularBoolField(value: _storage._awaitsRestore, fieldNumber: 16)
+      }
+      try { if let v = _storage._twoRegions {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 17)
+      } }()
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Claviger_V1_Placement, rhs: Claviger_V1_Placement) -> Bool {
+    if lhs._storage !== rhs._storage {
+      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
+        let _storage = _args.0
+        let rhs_storage = _args.1
+        if _storage._name != rhs_storage._name {return false}
+        if _storage._jurisdictions != rhs_storage._jurisdictions {return false}
+        if _storage._holders != rhs_storage._holders {return false}
+        if _storage._leader != rhs_storage._leader {return false}
+        if _storage._preferredRegion != rhs_storage._preferredRegion {return false}
+        if _storage._replicas != rhs_storage._replicas {return false}
+        if _storage._group != rhs_storage._group {return false}
+        if _storage._maximumStalenessMilliseconds != rhs_storage._maximumStalenessMilliseconds {return false}
+        if _storage._wiping != rhs_storage._wiping {return false}
+        if _storage._wiped != rhs_storage._wiped {return false}
+        if _storage._abandoned != rhs_storage._abandoned {return false}
+        if _storage._survive != rhs_storage._survive {return false}
+        if _storage._servePlaintextAt != rhs_storage._servePlaintextAt {return false}
+        if _storage._nonVoters != rhs_storage._nonVoters {return false}
+        if _storage._changing != rhs_storage._changing {return false}
+        if _storage._awaitsRestore != rhs_storage._awaitsRestore {return false}
+        if _storage._twoRegions != rhs_storage._twoRegions {return false}
+        return true
+      }
+      if !storagesAreEqual {return false}
+    }
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Claviger_V1_TwoRegions: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".TwoRegions"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}regions\0\u{3}either_may_go_on\0\u{3}alone_in\0\u{1}since\0\u{3}new_keys_while_alone\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1283,96 +1556,41 @@ nonisolated extension Claviger_V1_Placement: SwiftProtobuf.Message, SwiftProtobu
       // allocates stack space for every case branch when no optimizations are
       // enabled. https://github.com/apple/swift-protobuf/issues/1034
       switch fieldNumber {
-      case 1: try { try decoder.decodeSingularStringField(value: &self.name) }()
-      case 2: try { try decoder.decodeRepeatedStringField(value: &self.jurisdictions) }()
-      case 3: try { try decoder.decodeRepeatedStringField(value: &self.holders) }()
-      case 4: try { try decoder.decodeSingularStringField(value: &self.leader) }()
-      case 5: try { try decoder.decodeSingularStringField(value: &self.preferredRegion) }()
-      case 6: try { try decoder.decodeSingularUInt32Field(value: &self.replicas) }()
-      case 7: try { try decoder.decodeSingularUInt64Field(value: &self.group) }()
-      case 8: try { try decoder.decodeSingularUInt64Field(value: &self.maximumStalenessMilliseconds) }()
-      case 9: try { try decoder.decodeRepeatedStringField(value: &self.wiping) }()
-      case 10: try { try decoder.decodeRepeatedStringField(value: &self.wiped) }()
-      case 11: try { try decoder.decodeRepeatedStringField(value: &self.abandoned) }()
-      case 12: try { try decoder.decodeSingularStringField(value: &self.survive) }()
-      case 13: try { try decoder.decodeRepeatedStringField(value: &self.servePlaintextAt) }()
-      case 14: try { try decoder.decodeRepeatedStringField(value: &self.nonVoters) }()
-      case 15: try { try decoder.decodeRepeatedStringField(value: &self.changing) }()
-      case 16: try { try decoder.decodeSingularBoolField(value: &self.awaitsRestore) }()
+      case 1: try { try decoder.decodeRepeatedStringField(value: &self.regions) }()
+      case 2: try { try decoder.decodeSingularBoolField(value: &self.eitherMayGoOn) }()
+      case 3: try { try decoder.decodeSingularStringField(value: &self.aloneIn) }()
+      case 4: try { try decoder.decodeSingularInt64Field(value: &self.since) }()
+      case 5: try { try decoder.decodeSingularBoolField(value: &self.newKeysWhileAlone) }()
       default: break
       }
     }
   }
 
   package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    if !self.name.isEmpty {
-      try visitor.visitSingularStringField(value: self.name, fieldNumber: 1)
+    if !self.regions.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.regions, fieldNumber: 1)
     }
-    if !self.jurisdictions.isEmpty {
-      try visitor.visitRepeatedStringField(value: self.jurisdictions, fieldNumber: 2)
+    if self.eitherMayGoOn != false {
+      try visitor.visitSingularBoolField(value: self.eitherMayGoOn, fieldNumber: 2)
     }
-    if !self.holders.isEmpty {
-      try visitor.visitRepeatedStringField(value: self.holders, fieldNumber: 3)
+    if !self.aloneIn.isEmpty {
+      try visitor.visitSingularStringField(value: self.aloneIn, fieldNumber: 3)
     }
-    if !self.leader.isEmpty {
-      try visitor.visitSingularStringField(value: self.leader, fieldNumber: 4)
+    if self.since != 0 {
+      try visitor.visitSingularInt64Field(value: self.since, fieldNumber: 4)
     }
-    if !self.preferredRegion.isEmpty {
-      try visitor.visitSingularStringField(value: self.preferredRegion, fieldNumber: 5)
-    }
-    if self.replicas != 0 {
-      try visitor.visitSingularUInt32Field(value: self.replicas, fieldNumber: 6)
-    }
-    if self.group != 0 {
-      try visitor.visitSingularUInt64Field(value: self.group, fieldNumber: 7)
-    }
-    if self.maximumStalenessMilliseconds != 0 {
-      try visitor.visitSingularUInt64Field(value: self.maximumStalenessMilliseconds, fieldNumber: 8)
-    }
-    if !self.wiping.isEmpty {
-      try visitor.visitRepeatedStringField(value: self.wiping, fieldNumber: 9)
-    }
-    if !self.wiped.isEmpty {
-      try visitor.visitRepeatedStringField(value: self.wiped, fieldNumber: 10)
-    }
-    if !self.abandoned.isEmpty {
-      try visitor.visitRepeatedStringField(value: self.abandoned, fieldNumber: 11)
-    }
-    if !self.survive.isEmpty {
-      try visitor.visitSingularStringField(value: self.survive, fieldNumber: 12)
-    }
-    if !self.servePlaintextAt.isEmpty {
-      try visitor.visitRepeatedStringField(value: self.servePlaintextAt, fieldNumber: 13)
-    }
-    if !self.nonVoters.isEmpty {
-      try visitor.visitRepeatedStringField(value: self.nonVoters, fieldNumber: 14)
-    }
-    if !self.changing.isEmpty {
-      try visitor.visitRepeatedStringField(value: self.changing, fieldNumber: 15)
-    }
-    if self.awaitsRestore != false {
-      try visitor.visitSingularBoolField(value: self.awaitsRestore, fieldNumber: 16)
+    if self.newKeysWhileAlone != false {
+      try visitor.visitSingularBoolField(value: self.newKeysWhileAlone, fieldNumber: 5)
     }
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  package static func ==(lhs: Claviger_V1_Placement, rhs: Claviger_V1_Placement) -> Bool {
-    if lhs.name != rhs.name {return false}
-    if lhs.jurisdictions != rhs.jurisdictions {return false}
-    if lhs.holders != rhs.holders {return false}
-    if lhs.leader != rhs.leader {return false}
-    if lhs.preferredRegion != rhs.preferredRegion {return false}
-    if lhs.replicas != rhs.replicas {return false}
-    if lhs.group != rhs.group {return false}
-    if lhs.maximumStalenessMilliseconds != rhs.maximumStalenessMilliseconds {return false}
-    if lhs.wiping != rhs.wiping {return false}
-    if lhs.wiped != rhs.wiped {return false}
-    if lhs.abandoned != rhs.abandoned {return false}
-    if lhs.survive != rhs.survive {return false}
-    if lhs.servePlaintextAt != rhs.servePlaintextAt {return false}
-    if lhs.nonVoters != rhs.nonVoters {return false}
-    if lhs.changing != rhs.changing {return false}
-    if lhs.awaitsRestore != rhs.awaitsRestore {return false}
+  package static func ==(lhs: Claviger_V1_TwoRegions, rhs: Claviger_V1_TwoRegions) -> Bool {
+    if lhs.regions != rhs.regions {return false}
+    if lhs.eitherMayGoOn != rhs.eitherMayGoOn {return false}
+    if lhs.aloneIn != rhs.aloneIn {return false}
+    if lhs.since != rhs.since {return false}
+    if lhs.newKeysWhileAlone != rhs.newKeysWhileAlone {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -1420,7 +1638,7 @@ nonisolated extension Claviger_V1_Replica: SwiftProtobuf.Message, SwiftProtobuf.
 
 nonisolated extension Claviger_V1_Group: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".Group"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}placement\0\u{1}leader\0\u{1}term\0\u{1}commit\0\u{1}applied\0\u{1}replicas\0\u{3}freshness_milliseconds\0\u{3}feature_level\0\u{1}stopped\0\u{3}is_fenced\0\u{3}last_term\0\u{3}last_index\0\u{2}\u{7}generation\0\u{3}forgotten_placement\0\u{1}rows\0\u{3}has_diverged\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}placement\0\u{1}leader\0\u{1}term\0\u{1}commit\0\u{1}applied\0\u{1}replicas\0\u{3}freshness_milliseconds\0\u{3}feature_level\0\u{1}stopped\0\u{3}is_fenced\0\u{3}last_term\0\u{3}last_index\0\u{2}\u{7}generation\0\u{3}forgotten_placement\0\u{1}rows\0\u{3}has_diverged\0\u{3}leads_alone\0")
 
   fileprivate class _StorageClass {
     var _id: UInt64 = 0
@@ -1440,6 +1658,7 @@ nonisolated extension Claviger_V1_Group: SwiftProtobuf.Message, SwiftProtobuf._M
     var _forgottenPlacement: String = String()
     var _rows: Claviger_V1_RowsStatus? = nil
     var _hasDiverged_p: Bool = false
+    var _leadsAlone: Bool = false
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -1467,6 +1686,7 @@ nonisolated extension Claviger_V1_Group: SwiftProtobuf.Message, SwiftProtobuf._M
       _forgottenPlacement = source._forgottenPlacement
       _rows = source._rows
       _hasDiverged_p = source._hasDiverged_p
+      _leadsAlone = source._leadsAlone
     }
   }
 
@@ -1502,6 +1722,7 @@ nonisolated extension Claviger_V1_Group: SwiftProtobuf.Message, SwiftProtobuf._M
         case 21: try { try decoder.decodeSingularStringField(value: &_storage._forgottenPlacement) }()
         case 22: try { try decoder.decodeSingularMessageField(value: &_storage._rows) }()
         case 23: try { try decoder.decodeSingularBoolField(value: &_storage._hasDiverged_p) }()
+        case 24: try { try decoder.decodeSingularBoolField(value: &_storage._leadsAlone) }()
         default: break
         }
       }
@@ -1565,6 +1786,9 @@ nonisolated extension Claviger_V1_Group: SwiftProtobuf.Message, SwiftProtobuf._M
       if _storage._hasDiverged_p != false {
         try visitor.visitSingularBoolField(value: _storage._hasDiverged_p, fieldNumber: 23)
       }
+      if _storage._leadsAlone != false {
+        try visitor.visitSingularBoolField(value: _storage._leadsAlone, fieldNumber: 24)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -1591,6 +1815,7 @@ nonisolated extension Claviger_V1_Group: SwiftProtobuf.Message, SwiftProtobuf._M
         if _storage._forgottenPlacement != rhs_storage._forgottenPlacement {return false}
         if _storage._rows != rhs_storage._rows {return false}
         if _storage._hasDiverged_p != rhs_storage._hasDiverged_p {return false}
+        if _storage._leadsAlone != rhs_storage._leadsAlone {return false}
         return true
       }
       if !storagesAreEqual {return false}

@@ -90,6 +90,8 @@ struct PlacementRow: Encodable {
     @Nullable var preferredRegion: String?
     let group: UInt64
     let maximumStalenessMilliseconds: UInt64
+    /// Absent unless the placement is in two regions.
+    let twoRegions: TwoRegionsRow?
 
     init(_ placement: Claviger_V1_Placement, _ survey: FederationSurvey) {
         name = placement.name
@@ -102,6 +104,7 @@ struct PlacementRow: Encodable {
         preferredRegion = placement.preferredRegion.unlessEmpty
         group = placement.group
         maximumStalenessMilliseconds = placement.maximumStalenessMilliseconds
+        twoRegions = TwoRegionsRow(placement)
     }
 
     static let columns: [Column<PlacementRow>] = [
@@ -123,7 +126,7 @@ struct PlacementRow: Encodable {
         group          \(group)
         max staleness  \(maximumStalenessMilliseconds) ms
         survives       \(survival)
-        """
+        """ + (twoRegions?.details ?? "")
     }
 
     private var voters: [String] { holders.filter { !nonVoters.contains($0) } }
@@ -141,8 +144,42 @@ struct PlacementRow: Encodable {
     /// A placement that lacks voters, as after a recovery, does not meet its goal.
     private var survival: String {
         guard let survive else { return "-" }
+        if let twoRegions, !twoRegions.eitherMayGoOn, voters.count >= replicas {
+            return "not now: \(twoRegions.state) (goal: \(survive))"
+        }
         return voters.count < replicas
             ? "not now: \(voters.count) of \(replicas) holders (goal: \(survive))" : survive
+    }
+}
+
+/// What the directory has on record for a placement in two regions.
+struct TwoRegionsRow: Encodable {
+    let regions: [String]
+    let eitherMayGoOn: Bool
+    @Nullable var aloneIn: String?
+    @Nullable var since: String?
+    let newKeysWhileAlone: Bool
+    /// The mode in words.
+    let state: String
+
+    init?(_ placement: Claviger_V1_Placement) {
+        guard let witness = placement.witness else { return nil }
+        let described = placement.twoRegions
+        regions = described.regions
+        eitherMayGoOn = described.eitherMayGoOn
+        aloneIn = described.aloneIn.unlessEmpty
+        since = Timestamp.text(described.since)
+        newKeysWhileAlone = described.newKeysWhileAlone
+        state = witness.text
+    }
+
+    /// Further lines for one placement.
+    var details: String {
+        """
+
+        two regions    \(regions.joined(separator: ", ")): \(state)
+        while alone    \(newKeysWhileAlone ? "new keys and secrets are made" : "new keys and secrets are refused")
+        """
     }
 }
 

@@ -172,6 +172,7 @@ package struct FederationHandler: NativeHandler {
                 let former = { (wanted: Departure.State) in
                     group.departures.filter { $0.state == wanted }.compactMap { state.node($0.node)?.name }
                 }
+                if group.regionMode != nil { message.twoRegions = Self.twoRegions(of: group, under: placement) }
                 message.wiping = former(.released)
                 message.wiped = former(.wiped)
                 message.abandoned = former(.abandoned)
@@ -181,6 +182,16 @@ package struct FederationHandler: NativeHandler {
         }
         if withGroups { reply.groups = groups.map(\.message) }
         return reply
+    }
+
+    private static func twoRegions(of group: DirectoryGroup, under rule: Placement) -> Claviger_V1_TwoRegions {
+        var message = Claviger_V1_TwoRegions()
+        message.regions = group.regions
+        message.eitherMayGoOn = group.witness.mode == .both
+        message.aloneIn = group.witness.mode.region ?? ""
+        message.since = group.witness.since
+        message.newKeysWhileAlone = rule.newKeysWhileAlone
+        return message
     }
 
     private func rejoin(_ call: UnaryCall) async throws(KMSError) -> Claviger_V1_ChangeResponse {
@@ -354,6 +365,7 @@ extension GroupCondition {
         message.stopped = stopped ?? ""
         message.isFenced = isFenced
         message.hasDiverged_p = hasDiverged
+        message.leadsAlone = leadsAlone
         message.lastTerm = lastTerm
         message.lastIndex = lastIndex
         message.forgottenPlacement = forgottenPlacement

@@ -11,9 +11,11 @@ extension ClusterNode {
             case .done, .wait: break
             // Any of them, because one may refuse to lead.
             case .handOver(let successors): try await transferLeadership(of: group, to: successors.randomElement())
-            case .change(let changes):
-                guard try await changeMembership(MembershipChange(changes: changes), of: group, timeout: .seconds(5))
-                else { throw .refused("group \(group.rawValue) did not admit a change of its members") }
+            case .change(let changes, let regions):
+                let change = MembershipChange(changes: changes, regions: regions)
+                guard try await changeMembership(change, of: group, timeout: .seconds(5)) else {
+                    throw .refused("group \(group.rawValue) did not admit a change of its members")
+                }
             }
         } catch {
             throw KMSError(error, wasProposed: true)

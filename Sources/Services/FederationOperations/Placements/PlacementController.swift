@@ -123,7 +123,7 @@ package final class PlacementController: Sendable {
             observer: core.changes?.observer(of: GroupID(group.id), placement: placement.name.rawValue))
         // The first members begin together; who is told later begins empty and is brought in by the leader.
         let isFounder = group.version == 1
-        let membership = Membership(voters: isFounder ? group.replicas.map { ReplicaID($0) }.sorted() : [])
+        let membership = isFounder ? Membership(founding: group, in: state) : Membership()
         do {
             let specification = GroupSpecification(
                 group: GroupID(group.id), membership: membership, label: Array(placement.name.rawValue.utf8),
@@ -160,7 +160,7 @@ package final class PlacementController: Sendable {
         let state = core.directory.state.narrowed(toGroup: runtime.group.rawValue)
         guard let group = state.groups.first, !group.replicas.isEmpty, mustWipe(group) == nil else { return .settled }
         let isDone = { (status: GroupStatus) in
-            MembershipPlan(of: group, view: runtime.view).next(from: status) == .done
+            MembershipPlan(of: group, in: state, view: runtime.view).next(from: status) == .done
         }
         let next = { LeaderStep(for: group, in: state, view: runtime.view, status: $0) }
         if let known, .now < known.end, known.status.term == runtime.status.term,

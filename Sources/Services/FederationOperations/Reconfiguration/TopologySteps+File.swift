@@ -119,7 +119,14 @@ extension TopologySteps {
                 because: "new nodes that are a majority could found a second federation: let them join first, then vote"
             )
         }
+        guard keepsWitnesses(voters: wanted) else {
+            return refuse(
+                "directory.voters: [\(names(voters))] -> [\(names(wanted))]",
+                because: "a placement that is in two regions now would lose its witness: apply the change of that "
+                    + "placement first, and then that of the voters")
+        }
         setVoters(wanted)
+        nameVoters(wanted, asWitnessIn: topology)
     }
 
     // MARK: Placements
@@ -129,9 +136,10 @@ extension TopologySteps {
     ) throws(KMSError) {
         let path = "placements.\(placement.name)"
         var wanted = try Self.placement(placement)
-        if state.canReconfigure { wanted.regions = placement.regions.sorted() }
+        if state.canReconfigure || wanted.hasTwoRegions { wanted.regions = placement.regions.sorted() }
         for problem in wanted.problemsInItself() { refuse(path, because: problem.message) }
         checkLevel(for: wanted)
+        checkLevel(ofTwoRegions: wanted)
         let group = state.groups(of: wanted.name).first
         guard group?.replicas.isEmpty != true else {
             return refuse(path, because: "it is being removed: finish that first")
@@ -142,7 +150,7 @@ extension TopologySteps {
         let isMoved = Set(nodes) != Set(group?.nodes ?? [])
         let absent = nodes.filter { state.node($0)?.hasJoined != true }
         // A placement does not wait for nodes that only others need.
-        let phase: Phase = (group == nil ? !absent.isEmpty : isMoved) ? .move : .prepare
+        let phase: Phase = (group == nil ? !absent.isEmpty : isMoved) || awaitsWitness(wanted) ? .move : .prepare
         let interim = interimRule(before: wanted, isMoved: isMoved)
         if differs(wanted), !isStored(interim) {
             add(phase, "store the rule of placement \(wanted.name)", .propose(.putPlacement(interim ?? wanted)))
@@ -153,6 +161,7 @@ extension TopologySteps {
                 refuse("\(path) replicas at: [\(names(nodes))]", because: "none of them may serve plaintext")
             }
             move(group, to: nodes, nonVoters: nonVoters)
+            awaitFailover(of: wanted, on: nodes, group: group)
             awaitService(by: nonVoters, of: group)
             if interim != nil { raiseGoalAfterMove(to: wanted) }
             return
@@ -163,6 +172,7 @@ extension TopologySteps {
         awaitNodes(absent)
         add(phase, "create the \(text)", .createGroup(wanted.name, replicas: nodes.map(replica)))
         addAfterFounding(nonVoters: nonVoters, to: wanted.name)
+        awaitFailover(of: wanted, on: nodes, group: nil)
     }
 
     private func isStored(_ rule: KeyModel.Placement?) -> Bool {
@@ -194,16 +204,23 @@ extension TopologySteps {
             change(
                 "\(path).servePlaintextAt", from: Self.list(present.servePlaintextAt),
                 to: Self.list(wanted.servePlaintextAt)),
+            change("\(path).newKeysWhileAlone", from: Self.choice(of: present), to: Self.choice(of: wanted)),
         ]
         return changes.contains(true)
     }
 
+    private static func choice(of rule: KeyModel.Placement) -> String {
+        rule.hasTwoRegions ? "\(rule.newKeysWhileAlone)" : "none"
+    }
+
     static func placement(_ source: FederationTopology.Placement) throws(KMSError) -> KeyModel.Placement {
-        KeyModel.Placement(
+        var rule = KeyModel.Placement(
             name: try PlacementName(source.name), version: 0, allowedJurisdictions: source.jurisdictions,
             replicas: source.replicas,
             leaderPreference: source.leaderPreference, survive: source.survive,
             maxStaleness: Int64(source.maxStaleness / .milliseconds(1)), servePlaintextAt: source.servePlaintextAt)
+        rule.newKeysWhileAlone = source.newKeysWhileAlone ?? false
+        return rule
     }
 }
 

@@ -81,7 +81,10 @@ extension TopologySteps {
     private mutating func handOnVote(of node: DirectoryNode, to candidates: [DirectoryNode], mayShrink: Bool) {
         let others = voters.filter { $0 != node.number }
         guard others != voters else { return setVoters(voters) }
-        let spread = candidates.filter { $0.region == node.region || count(others, in: $0.region) == 0 }
+        let spread = candidates.filter { candidate in
+            (candidate.region == node.region || count(others, in: candidate.region) == 0)
+                && keepsWitnesses(voters: others + [candidate.number])
+        }
         // Where a placement survives the loss of a cloud, the directory should too.
         let acrossClouds = spread.filter {
             state.hasCloudGoal && hasRoom(for: $0, beside: others, of: voters.count, surviving: .cloud)
@@ -107,6 +110,7 @@ extension TopologySteps {
         guard others != group.nodes, let placement = state.placement(group.placement) else {
             return move(group, to: others, nonVoters: group.nonVoterNodes)
         }
+        guard !placement.hasTwoRegions else { return handOn(group, withinRegionOf: node, to: candidates) }
         let servesPlaintext = { [state] (name: String?) in
             name.flatMap(state.region(named:)).map(placement.permitsPlaintext(region:)) ?? false
         }
@@ -129,6 +133,20 @@ extension TopologySteps {
                     "it needs a node in \(Self.list(places)) that has none, so that the placement "
                     + "survives the loss of a "
                     + placement.survive.rawValue + advice)
+        }
+        move(group, to: others + [heir], nonVoters: group.nonVoterNodes.filter { $0 != heir })
+    }
+
+    /// Each of two regions keeps its half of the voters.
+    private mutating func handOn(
+        _ group: DirectoryGroup, withinRegionOf node: DirectoryNode, to candidates: [DirectoryNode]
+    ) {
+        let others = group.nodes.filter { $0 != node.number }
+        guard let heir = best(of: candidates.filter { $0.region == node.region }, for: node, beside: others) else {
+            return refuse(
+                "placements.\(group.placement) replica at \(node.name)",
+                because: "it needs a node in region \(node.region) that has none: add one, or apply a topology with "
+                    + "other `regions`")
         }
         move(group, to: others + [heir], nonVoters: group.nonVoterNodes.filter { $0 != heir })
     }

@@ -49,7 +49,9 @@ package final class RotationController: Sendable {
             let pending = rotations.pending.observe(version, of: key.id, in: runtime.name, index: index, now: now)
             if key.mayActivate, pending.age(at: now) >= Self.grace { waiting.append((key, pending)) }
         }
-        guard runtime.status.isLeader, record.restoreRefusal == nil, keys.contains(where: \.mayActivate) else {
+        guard runtime.status.isLeader, record.restoreRefusal == nil, !record.refusesNewKeys,
+            keys.contains(where: \.mayActivate)
+        else {
             return .settled
         }
         if !waiting.isEmpty { await complete(waiting, at: runtime) }

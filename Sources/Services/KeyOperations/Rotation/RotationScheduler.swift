@@ -53,7 +53,8 @@ struct RotationScheduler {
 
     /// Works for some seconds at most.
     mutating func pass() async -> NextPass {
-        let isOpen = runtime.view.rules.stage == nil
+        // A version that only one region has is a risk that nobody has asked for.
+        let isOpen = runtime.view.rules.stage == nil && runtime.view.placement?.isAlone == false
         guard runtime.status.isLeader, isOpen, runtime.view.hasRotationPolicies, runtime.view.damage == nil else {
             runtime.changedRows.stop()
             work = Work()

@@ -56,7 +56,8 @@ package struct FederationBackup: Sendable {
             FederationTopology.Placement(
                 name: $0.name, jurisdictions: $0.jurisdictions, replicas: $0.replicas, regions: $0.regions,
                 leaderPreference: $0.leaderPreference, survive: $0.survive, maxStaleness: $0.maxStaleness,
-                servePlaintextAt: $0.servePlaintextAt, nonVoters: $0.nonVoters)
+                servePlaintextAt: $0.servePlaintextAt, nonVoters: $0.nonVoters,
+                newKeysWhileAlone: $0.newKeysWhileAlone)
         }
         return try FederationTopology(
             clusterName: file.clusterName, clusterID: file.clusterID, trustDomain: file.trustDomain,
@@ -87,6 +88,7 @@ package struct FederationBackup: Sendable {
             regions: rule.regions, leaderPreference: rule.leaderPreference,
             survive: rule.survive, maxStaleness: .milliseconds(rule.maxStaleness),
             servePlaintextAt: rule.servePlaintextAt,
-            nonVoters: state.groups(of: rule.name).flatMap(\.nonVoterNodes).compactMap { state.node($0)?.name })
+            nonVoters: state.groups(of: rule.name).flatMap(\.nonVoterNodes).compactMap { state.node($0)?.name },
+            newKeysWhileAlone: rule.hasTwoRegions ? rule.newKeysWhileAlone : nil)
     }
 }

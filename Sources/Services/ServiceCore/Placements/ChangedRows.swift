@@ -72,6 +72,10 @@ package final class TrackedReplica: ReplicatedStateMachine {
         changed.note(changes)
     }
 
+    package func witnessLineage(after commands: [LoggedCommand]) -> WitnessLineage? {
+        replica.witnessLineage(after: commands)
+    }
+
     package func takeRelease() -> BackgroundWork? { replica.takeRelease() }
 
     package func didLoad(_ table: any TableReader, at position: LogPosition) {

@@ -92,7 +92,9 @@ package struct DrillOrder: Sendable {
         let directory = known.groups.first { $0.id == FederationSurvey.directoryGroup }
         return try DrillPlan(
             cloud.map(DrillPlan.Target.cloud) ?? .region(region ?? ""), nodes: nodes,
-            placements: known.placements.map { .init(name: $0.name, holders: $0.voters, nonVoters: $0.nonVoters) },
+            placements: known.placements.map {
+                .init(name: $0.name, holders: $0.voters, nonVoters: $0.nonVoters, mode: $0.regionMode)
+            },
             directoryVoters: isHard ? directory?.replicas.filter(\.isVoter).map(\.node) : nil)
     }
 

@@ -1,6 +1,7 @@
 import ClientAPI
 import Compliance
 import FoundationEssentials
+import Sovereignty
 import Verification
 
 /// Takes the nodes of a region or a cloud away for a limited time, while probes measure what callers see.
@@ -22,6 +23,9 @@ package final class RegionLossDrill: Sendable {
         var outageEnd = 0.0
         var end = 0.0
     }
+
+    /// A region that has failed again and again must keep up for a minute before it counts.
+    private static let longestReturn = Duration.seconds(90)
 
     private let plan: DrillPlan
     private let settings: Settings
@@ -107,12 +111,29 @@ package final class RegionLossDrill: Sendable {
             moments.outageEnd = log.now
             await outage.end()
             try await Task.sleep(for: settings.around)
+            try await awaitBothRegions()
             moments.end = log.now
             log.note("probes end", at: moments.end)
             for probe in probes { probe.end() }
             try await group.waitForAll()
             return (moments, Dictionary(placements.map { ($0.name, $0.leader) }) { first, _ in first })
         }
+    }
+
+    /// The return to both regions is an election, so the probes measure it too.
+    private func awaitBothRegions() async throws {
+        var awaited = plan.placements.filter { $0.mode != nil }.map(\.name)
+        let end = ContinuousClock.now + Self.longestReturn
+        while !awaited.isEmpty {
+            for placement in (try? await control.describeFederation().placements) ?? []
+            where placement.regionMode == .both && awaited.contains(placement.name) {
+                awaited.removeAll { $0 == placement.name }
+                log.note("placement \(placement.name): both regions have every write", at: log.now)
+            }
+            guard ContinuousClock.now < end else { break }
+            if !awaited.isEmpty { try await Task.sleep(for: .milliseconds(250)) }
+        }
+        for name in awaited { log.fail("placement \(name) has not returned to both regions: run `claviger doctor`") }
     }
 
     /// In a hard drill, the writes from before the silence are looked for while it lasts.

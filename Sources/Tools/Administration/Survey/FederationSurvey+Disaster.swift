@@ -2,6 +2,7 @@ import ClientAPI
 import HistoryMessages
 import KeyModel
 package import RecoveryPlanning
+import Sovereignty
 import Verification
 
 /// The answers of a survey as the facts from which a recovery is planned. They lack backups and audit exports.
@@ -58,6 +59,9 @@ extension FederationSurvey {
         group.voters = health.voters
         group.working = health.voters.filter { !health.absent.contains($0) }
         group.hasRivalLeaders = health.hasRivals
+        group.mode = federation.placements.first { $0.group == id }?.regionMode
+        group.regions = health.regions
+        group.loneLeader = health.electorate().loneLeader
         group.replicas = federation.nodes.compactMap { node in
             status(ofGroup: id, at: node.name).map { DisasterFacts.Replica(at: node.name, $0) }
         }

@@ -18,10 +18,13 @@ extension FederationSurvey {
         let described = federation.groups.first { $0.id == Self.directoryGroup }?.replicas.filter(\.isVoter).map(\.node)
         let directory = FederationHealth.Group(
             id: Self.directoryGroup, placement: "", holders: described ?? federation.nodes.map(\.name))
-        let placements = federation.placements.map {
-            FederationHealth.Group(
-                id: $0.group, placement: $0.name, holders: $0.voters, survive: FailureDomain(rawValue: $0.survive),
-                nonVoters: $0.nonVoters, wiped: $0.wiped)
+        let placements = federation.placements.map { placement in
+            var group = FederationHealth.Group(
+                id: placement.group, placement: placement.name, holders: placement.voters,
+                survive: FailureDomain(rawValue: placement.survive), nonVoters: placement.nonVoters,
+                wiped: placement.wiped)
+            group.witness = placement.witness
+            return group
         }
         return FederationHealth(
             nodes: federation.nodes.map(health(of:)), groups: [directory] + placements, featureLevel: featureLevel)
@@ -92,6 +95,7 @@ extension FederationSurvey {
         replica.stopped = group.stopped.unlessEmpty
         replica.isFenced = group.isFenced
         replica.hasDiverged = group.hasDiverged_p
+        replica.leadsAlone = group.leadsAlone
         replica.age = group.freshnessMilliseconds == .max ? nil : group.freshnessMilliseconds
         replica.maximumAge = placement.flatMap {
             $0.maximumStalenessMilliseconds > 0 ? $0.maximumStalenessMilliseconds : nil
@@ -149,4 +153,9 @@ extension HostState {
 extension Diagnosis {
     /// This machine's clock, in milliseconds since 1970.
     package static var now: Int64 { Int64(Date().timeIntervalSince1970 * 1000) }
+}
+
+extension Claviger_V1_Placement {
+    /// Nil unless the placement is in two regions.
+    package var witness: WitnessFacts? { regionMode.map { WitnessFacts($0, since: twoRegions.since) } }
 }

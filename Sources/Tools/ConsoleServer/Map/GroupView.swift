@@ -61,27 +61,33 @@ struct GroupView {
             isOpen: placement?.isOpen(under: facts.jurisdictions) ?? true,
             goal: placement?.survive.unlessEmpty, state: state, leader: isServing ? leader : nil,
             voters: health.voters.count, working: isServing ? working.count : runningVoters.count,
-            survives: isServing ? survival : nil, cells: facts.regions.map { cell(in: $0, isServing: isServing) })
+            survives: isServing ? survival : nil, mode: mode,
+            cells: facts.regions.map { cell(in: $0, isServing: isServing) })
     }
 
     // MARK: - The group
 
-    private var majority: Int { health.voters.count / 2 + 1 }
+    /// Nil unless the placement is in two regions, and could not go on in either.
+    private var mode: String? { placement?.witness.flatMap { $0.mode == .both ? nil : $0.text } }
+
     private var runningVoters: [String] { health.voters.filter { replicas[$0]?.stopped.isEmpty == true } }
 
+    private func canGoOn(with voters: [String]) -> Bool { health.electorate().canGoOn(with: voters.contains) }
+
     private var state: MapPicture.Row.State {
-        guard runningVoters.count >= majority else { return isOutOfSight ? .unknown : .noQuorum }
-        guard leader != nil, working.count >= majority else { return .noLeader }
-        return working.count == health.voters.count ? .healthy : .degraded
+        guard canGoOn(with: runningVoters) else { return isOutOfSight ? .unknown : .noQuorum }
+        guard leader != nil, canGoOn(with: working) else { return .noLeader }
+        let hasFailover = placement?.regionMode.map { $0 == .both } ?? true
+        return working.count == health.voters.count && hasFailover ? .healthy : .degraded
     }
 
     /// Whether the group may well have a quorum that this machine cannot see.
     private var isOutOfSight: Bool {
         let nodes = facts.survey.federation.nodes.filter { health.voters.contains($0.name) }
-        let unasked = nodes.count { facts.survey.answers[$0.name] == nil }
-        guard runningVoters.count + unasked < majority else { return true }
+        let unasked = nodes.filter { facts.survey.answers[$0.name] == nil }.map(\.name)
+        guard !canGoOn(with: runningVoters + unasked) else { return true }
         guard !replicas.isEmpty else {
-            return !facts.isDescriptionCurrent || nodes.count { $0.health != .down } >= majority
+            return !facts.isDescriptionCurrent || canGoOn(with: nodes.filter { $0.health != .down }.map(\.name))
         }
         let missedSince = nodes.compactMap { facts.reports[$0.name]?.failure?.since }.max() ?? facts.now
         let window = min(MapModel.maximumAge, facts.now - missedSince - Self.confirmationDelay)
@@ -95,13 +101,18 @@ struct GroupView {
         working.count { voter in !regions.contains { $0.nodes.contains { $0.name == voter } } }
     }
 
+    /// The directory loses its voters there too, and may be the witness.
+    private func isFatal(lossOf regions: [MapPicture.Region]) -> Bool {
+        health.margin(without: health.absent + regions.flatMap(\.nodes).map(\.name)) < 0
+    }
+
     private var survival: MapPicture.Survival {
         let used = facts.regions.filter { remaining(without: [$0]) < working.count }
-        let clouds = Dictionary(grouping: used.filter { !$0.cloud.isEmpty }, by: \.cloud)
+        let clouds = Dictionary(grouping: facts.regions.filter { !$0.cloud.isEmpty }, by: \.cloud)
         return MapPicture.Survival(
-            anyNode: working.count > majority,
-            fatalRegions: used.filter { remaining(without: [$0]) < majority }.map(\.name),
-            fatalClouds: clouds.filter { remaining(without: $0.value) < majority }.keys.sorted())
+            anyNode: health.margin(without: health.absent) > 0,
+            fatalRegions: used.filter { isFatal(lossOf: [$0]) }.map(\.name),
+            fatalClouds: clouds.filter { isFatal(lossOf: $0.value) }.keys.sorted())
     }
 
     // MARK: - Cells
@@ -119,14 +130,24 @@ struct GroupView {
         }
         guard isServing else { return cell }
         cell.remaining = remaining(without: [region])
-        if cell.remaining < majority {
+        if isFatal(lossOf: [region]) {
             cell.loss = .noQuorum
+        } else if goesAlone(without: region) {
+            cell.loss = .goesAlone
         } else if region.nodes.contains(where: { $0.name == leader }) {
             cell.loss = .election
         } else {
             cell.loss = cell.remaining < working.count ? .fewerVoters : .nothing
         }
         return cell
+    }
+
+    /// Whether the group works in both of its regions, and would go on in the other one.
+    private func goesAlone(without region: MapPicture.Region) -> Bool {
+        let electorate = health.electorate()
+        let rest = working.filter { voter in !region.nodes.contains { $0.name == voter } }
+        return electorate.outlook(with: working.contains) == .goesOn
+            && electorate.outlook(with: rest.contains) != .goesOn
     }
 
     private func replica(at node: MapPicture.Node, isServing: Bool) -> MapPicture.Replica? {

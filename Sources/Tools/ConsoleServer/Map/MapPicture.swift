@@ -45,6 +45,8 @@ package struct MapPicture: Encodable, Sendable {
         /// No working voter is there.
         case nothing
         case fewerVoters, election, noQuorum
+        /// The placement's other region would go on by itself.
+        case goesAlone
         /// The group has no leader or no quorum anyway, or is out of sight.
         case unknown
     }
@@ -88,6 +90,8 @@ package struct MapPicture: Encodable, Sendable {
         package let working: Int
         /// Nil unless the group has a leader and a majority.
         package let survives: Survival?
+        /// What keeps a placement in two regions from going on in either, in words.
+        package let mode: String?
         /// The next step for a group without a quorum.
         package var advice: String?
         /// One for each region.

@@ -45,6 +45,12 @@ package protocol SystemUnderTest: LoadEnvironment {
     func consultDoctor(expecting checks: [String], since: Int64) async throws
     /// Runs a hard drill, and adds it to `operations`. Returns when the region's nodes answer again.
     func drill(_ region: String, hold: Duration, killsCommand: Bool) async throws
+    /// Has the node drain, and returns when it has ended.
+    func drain(_ node: String) async throws
+    /// Nil unless the placement is in two regions.
+    func witnessedRegions(of placement: String) -> WitnessedRegions?
+    /// Returns the node that has shown the state: the leader, or a stale voter.
+    func waitFor(_ wanted: RegionState, in placement: String) async throws -> String
     /// What is known so far.
     var operations: RunRecord.Operations { get }
     /// Of all holders of the placements that were restored or recovered, each placement's at one log entry.
@@ -104,6 +110,11 @@ extension SystemUnderTest {
     package var restores: [RunRecord.Restore] { [] }
     package func consultDoctor(expecting checks: [String], since: Int64) async throws { throw cannot("ask a doctor") }
     package func drill(_ region: String, hold: Duration, killsCommand: Bool) async throws { throw cannot("drill") }
+    package func drain(_ node: String) async throws { throw cannot("drain a node") }
+    package func witnessedRegions(of placement: String) -> WitnessedRegions? { nil }
+    package func waitFor(_ wanted: RegionState, in placement: String) async throws -> String {
+        throw cannot("work in one of two regions")
+    }
     package var operations: RunRecord.Operations { RunRecord.Operations() }
     package func replicaDigests() async throws -> [RunRecord.ReplicaDigest] { [] }
 

@@ -115,6 +115,8 @@ package struct RunRecord: Sendable {
     package var affectedNodes: [Affected] = []
     /// When and for how long nodes had no quorum within reach, by node: from the fault's beginning to its end.
     package var withoutQuorum: [Affected] = []
+    /// When neither region of a placement in two regions could go on, by placement.
+    package var standstills: [Affected] = []
     package var auditRows: [AuditRow] = []
     /// Nodes whose audit file could not be read whole, for example as its disk was removed.
     package var unreadableAudits: Set<String> = []

@@ -1,3 +1,4 @@
+import Sovereignty
 import Synchronization
 import TestSupport
 
@@ -56,13 +57,14 @@ extension FaultInjector {
         return side
     }
 
-    /// The sides of a split that have no majority of some placement.
+    /// The sides of a split that have holders of some placement, and no quorum of it.
     private func minor(_ sides: [FaultTargets]) -> [FaultTargets] {
-        let holders = state.withLock { $0.holders }
+        let known = state.withLock { $0 }
         return sides.filter { side in
-            holders.contains { members in
-                let here = members.filter(side.nodes.contains).count
-                return here > 0 && here <= members.count / 2
+            zip(placements, known.holders).contains { placement, members in
+                let electorate = known.witnessed[placement]?.electorate(of: members, reaching: side.nodes.contains)
+                return members.contains(where: side.nodes.contains)
+                    && !(electorate ?? Electorate(members)).canGoOn(with: side.nodes.contains)
             }
         }
     }
@@ -122,14 +124,20 @@ extension FaultInjector {
     }
 
     func judgeReach() {
-        let isolated = state.withLock { state in
-            state.holders.reduce(into: Set<String>()) { isolated, holders in
+        // The lock is kept, so that of two faults at once the earlier cannot have the last word.
+        state.withLock { state in
+            var isolated: Set<String> = []
+            var still: Set<String> = []
+            for (placement, holders) in zip(placements, state.holders) {
                 var reach = QuorumReach(holders: holders)
                 reach.down = state.down
                 reach.faults = state.network.sorted { $0.key < $1.key }.map(\.value)
+                reach.witnessed = state.witnessed[placement]
                 isolated.formUnion(reach.isolated)
+                if reach.standsStill { still.insert(placement) }
             }
+            recorder.isolated(isolated, at: system.now)
+            recorder.standing(still: still, at: system.now)
         }
-        recorder.isolated(isolated, at: system.now)
     }
 }

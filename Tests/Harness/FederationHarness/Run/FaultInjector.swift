@@ -39,6 +39,8 @@ package final class FaultInjector: Sendable {
         var pauses: Set<Int> = []
         /// Holders of the placements that have loads.
         var holders: [[String]] = []
+        /// Those of them that are in two regions, by name.
+        var witnessed: [String: WitnessedRegions] = [:]
         /// Nodes whose disks and clocks are not as they were.
         var touched: Set<String> = []
         var slowed: Set<String> = []
@@ -50,8 +52,8 @@ package final class FaultInjector: Sendable {
     let system: any SystemUnderTest
     let loads: LoadRunner
     let recorder: RunRecorder
-    private let placements: [String]
-    private let line = NodeQueue()
+    let placements: [String]
+    let line = NodeQueue()
     let state = Mutex(State())
 
     /// Nothing was done yet.
@@ -62,7 +64,10 @@ package final class FaultInjector: Sendable {
         self.loads = loads
         self.recorder = recorder
         self.placements = placements
-        state.withLock { $0.holders = placements.map(system.nodes(of:)) }
+        state.withLock { state in
+            state.holders = placements.map(system.nodes(of:))
+            for placement in placements { state.witnessed[placement] = system.witnessedRegions(of: placement) }
+        }
     }
 
     // MARK: - Who is meant
@@ -86,14 +91,14 @@ package final class FaultInjector: Sendable {
         let place = parties.all
         // A change begins whenever the one before is complete, so it must not come between a fault and its `same`.
         switch fault {
-        case .change, .doctor: break
+        case .change, .doctor, .waitFor: break
         default: state.withLock { $0.last = place }
         }
         onPlaced()
         let words = FaultText.begin(fault, at: Self.words(place))
         let concern = recorder.affect(nodes: place.nodes, at: system.now)
-        if case .doctor = fault {
-            // Measures count from the first fault, and the doctor is none.
+        if fault.onlyLooks {
+            // Measures count from the first fault, and a look is none.
             recorder.note(RunRecord.Event(at: system.now, .note, words))
         } else {
             recorder.note(RunRecord.Event(at: system.now, .fault, words, nodes: place.nodes, fault: fault))
@@ -101,7 +106,7 @@ package final class FaultInjector: Sendable {
         let undo = try await perform(fault, at: parties)
         if fault.isOver || fault.isUnfelt { recorder.relieve(concern, at: system.now) }
         switch fault {
-        case .kill, .end, .losePower: state.withLock { _ = $0.outages.insert(concern) }
+        case .kill, .end, .drain, .losePower: state.withLock { _ = $0.outages.insert(concern) }
         case .pause: state.withLock { _ = $0.pauses.insert(concern) }
         default: break
         }
@@ -123,7 +128,7 @@ package final class FaultInjector: Sendable {
         case .kill(let targets), .end(let targets), .start(let targets), .pause(let targets), .resume(let targets),
             .roll(let targets), .losePower(let targets), .disk(let targets, _), .clockStep(let targets, _),
             .clockRate(let targets, _), .slowProcessor(let targets, _), .wipe(let targets),
-            .killModules(let targets), .loseHSM(let targets, _), .loseKeyService(let targets, _):
+            .killModules(let targets), .loseHSM(let targets, _), .loseKeyService(let targets, _), .drain(let targets):
             return Parties([try await resolve(targets)])
         case .cut(let one, let other, _), .flap(let one, let other, _), .link(let one, let other, _, _):
             return Parties([try await resolve(one), try await resolve(other)])
@@ -134,7 +139,7 @@ package final class FaultInjector: Sendable {
         case .loseRegion(let target), .rejoin(let target), .transfer(_, let target), .pull(_, let target):
             return Parties([try await resolve([target])])
         case .drill(let target, _, _): return Parties([try await resolve([target])])
-        case .mend, .disableKey, .storm, .overload, .doctor, .change: return Parties()
+        case .mend, .disableKey, .storm, .overload, .doctor, .waitFor, .change: return Parties()
         }
     }
 
@@ -163,11 +168,11 @@ package final class FaultInjector: Sendable {
             state.withLock { $0.paused.formUnion(nodes) }
             return { try self.resume(nodes) }
         case .resume: try resume(nodes)
-        case .roll:
-            for node in nodes {
-                try await takeDown([node]) { try await system.stop([node]) }
-                try await start([node])
-            }
+        case .roll: for node in nodes { try await restart(node) }
+        case .drain:
+            for node in nodes { try await drain(node) }
+            return { try await self.start(nodes) }
+        case .waitFor(let placement, let wanted): try await waitFor(wanted, in: placement)
         case .disk, .clockStep, .clockRate, .slowProcessor, .killModules, .loseHSM, .loseKeyService:
             return try spoil(nodes, with: fault)
         case .wipe:
@@ -199,6 +204,13 @@ package final class FaultInjector: Sendable {
         case .change(let change): try await carryOut(change)
         }
         return {}
+    }
+
+    private func restart(_ node: String) async throws {
+        let system = system
+        try await takeDown([node]) { try await system.stop([node]) }
+        try await awaitTakeovers()
+        try await start([node])
     }
 
     private func consultDoctor(expecting checks: [String], ofPartner isOfPartner: Bool) async throws {
@@ -276,6 +288,7 @@ package final class FaultInjector: Sendable {
 
     func takeDown(_ nodes: [String], _ body: @escaping @Sendable () async throws -> Void) async throws {
         try await line.perform(on: nodes) {
+            self.forgetLoneLeaders(among: nodes)
             self.markDown(nodes)
             try await body()
         }
@@ -342,8 +355,16 @@ extension Fault {
     fileprivate var isOver: Bool {
         switch self {
         case .start, .resume, .roll, .wipe, .rejoin, .transfer, .pull, .mend, .storm, .doctor, .change, .killModules,
-            .drill:
+            .drill, .waitFor:
             true
+        default: false
+        }
+    }
+
+    /// Whether it observes the federation, and does no harm.
+    fileprivate var onlyLooks: Bool {
+        switch self {
+        case .doctor, .waitFor: true
         default: false
         }
     }

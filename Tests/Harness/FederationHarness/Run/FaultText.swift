@@ -34,6 +34,8 @@ enum FaultText {
         case .pull(let placement, _): "attempts to pull \(placement) to \(place)"
         case .drill(_, _, let killsCommand): "hard drill of \(place)\(killsCommand ? ", command killed" : "")"
         case .doctor(_, let isOfPartner): isOfPartner ? "ask the partner's doctor" : "ask the doctor"
+        case .drain: "drain \(place)"
+        case .waitFor(let placement, let state): "wait for '\(state.text)' of \(placement)"
         case .change(let change): text(of: change)
         }
     }
@@ -58,7 +60,7 @@ enum FaultText {
     /// What it is called when a fault ends.
     static func undo(_ fault: Fault, at place: String) -> String {
         switch fault {
-        case .kill, .end, .losePower: "start \(place)"
+        case .kill, .end, .drain, .losePower: "start \(place)"
         case .pause: "resume \(place)"
         case .disableKey(let placement): "enable the key of \(placement)"
         default: "over: \(begin(fault, at: place))"

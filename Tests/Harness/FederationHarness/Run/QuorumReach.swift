@@ -1,7 +1,9 @@
-/// Which nodes can still get answers from a majority, as far as the faults that are active tell.
+import Sovereignty
+
+/// Which nodes can still get answers from a quorum, as far as the faults that are active tell.
 ///
 /// Two nodes reach each other if packets pass both ways and both run. Messages are not relayed, so a node has a quorum
-/// if a majority of the holders, itself among them, are its own neighbours.
+/// if it and its own neighbours can go on.
 package struct QuorumReach: Sendable {
     /// Holders of one placement.
     package let holders: [String]
@@ -9,15 +11,25 @@ package struct QuorumReach: Sendable {
     package var down: Set<String> = []
     /// Active faults of the network.
     package var faults: [NetworkFault] = []
+    /// Nil unless the placement is in two regions.
+    package var witnessed: WitnessedRegions?
 
     /// Nobody is down, nothing is cut.
     package init(holders: [String]) { self.holders = holders }
 
-    /// Running holders that reach no majority.
-    package var isolated: Set<String> {
-        let running = holders.filter { !down.contains($0) }
-        let majority = holders.count / 2 + 1
-        return Set(running.filter { node in running.filter { reach(node, $0) }.count < majority })
+    /// Running holders that reach no quorum.
+    package var isolated: Set<String> { Set(holders.filter { !down.contains($0) && !hasQuorum($0) }) }
+
+    /// Whether the placement is in two regions, and no holder that runs has a quorum.
+    package var standsStill: Bool { witnessed != nil && !holders.contains { !down.contains($0) && hasQuorum($0) } }
+
+    private func hasQuorum(_ node: String) -> Bool {
+        let neighbours = holders.filter { !down.contains($0) && reach(node, $0) }
+        // Any of the neighbours may ask the witness for the region.
+        let electorate = witnessed?.electorate(of: holders) { witness in
+            !down.contains(witness) && neighbours.contains { reach($0, witness) }
+        }
+        return (electorate ?? Electorate(holders)).canGoOn(with: neighbours.contains)
     }
 
     private func reach(_ one: String, _ other: String) -> Bool {

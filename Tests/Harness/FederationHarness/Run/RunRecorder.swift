@@ -13,6 +13,8 @@ package final class RunRecorder: Sendable {
         var record: RunRecord
         /// Nodes without a quorum within reach, and since when.
         var isolated: [String: Int64] = [:]
+        /// Placements in two regions of which neither can go on, and since when.
+        var standstills: [String: Int64] = [:]
         /// By the number that `affect` gave.
         var concerns: [Int: Concern] = [:]
         var lastConcern = 0
@@ -39,6 +41,9 @@ package final class RunRecorder: Sendable {
             var record = whole.record
             for (node, from) in state.isolated.sorted(by: { $0.key < $1.key }) {
                 record.withoutQuorum.append(.init(name: node, from: from, until: time))
+            }
+            for (placement, from) in state.standstills.sorted(by: { $0.key < $1.key }) {
+                record.standstills.append(.init(name: placement, from: from, until: time))
             }
             record.events.sort { $0.at < $1.at }
             return record
@@ -88,11 +93,26 @@ package final class RunRecorder: Sendable {
     /// From now on exactly these nodes have no quorum within reach.
     func isolated(_ nodes: Set<String>, at time: Int64) {
         state.withLock { state in
-            for (node, from) in state.isolated where !nodes.contains(node) {
-                state.record.withoutQuorum.append(.init(name: node, from: from, until: time))
-                state.isolated[node] = nil
-            }
-            for node in nodes where state.isolated[node] == nil { state.isolated[node] = time }
+            let ended = Self.keepOpen(nodes, in: &state.isolated, at: time)
+            state.record.withoutQuorum += ended
         }
+    }
+
+    /// From now on exactly these placements have no region that can go on.
+    func standing(still placements: Set<String>, at time: Int64) {
+        state.withLock { state in
+            let ended = Self.keepOpen(placements, in: &state.standstills, at: time)
+            state.record.standstills += ended
+        }
+    }
+
+    /// Begins the times of the names that are new, and returns the times of those that have gone.
+    private static func keepOpen(_ names: Set<String>, in open: inout [String: Int64], at time: Int64)
+        -> [RunRecord.Affected]
+    {
+        let ended = open.filter { !names.contains($0.key) }.sorted { $0.key < $1.key }
+        for (name, _) in ended { open[name] = nil }
+        for name in names where open[name] == nil { open[name] = time }
+        return ended.map { RunRecord.Affected(name: $0.key, from: $0.value, until: time) }
     }
 }

@@ -60,7 +60,7 @@ package struct ScenarioRun: Sendable {
 
     private func performSchedule(_ session: ScenarioSession) async throws {
         let monitor = MachineMonitor()
-        let order = DoctorOrder(sharesMachine ? scenario.schedule : [])
+        let order = StepOrder(scenario.schedule, awaitsDoctors: sharesMachine)
         let began = ContinuousClock.now
         monitor.start(folder: folder)
         await withDiscardingTaskGroup { group in
@@ -86,7 +86,7 @@ package struct ScenarioRun: Sendable {
 
     /// Makes one change after the other, and none after one that failed. The load lasts until all are through.
     private func performChanges(
-        from began: ContinuousClock.Instant, _ session: ScenarioSession, _ order: DoctorOrder
+        from began: ContinuousClock.Instant, _ session: ScenarioSession, _ order: StepOrder
     ) async {
         for step in scenario.schedule {
             guard case .change = step.fault else { continue }
@@ -105,7 +105,7 @@ package struct ScenarioRun: Sendable {
     }
 
     private func perform(
-        stepAt place: Int, from began: ContinuousClock.Instant, _ session: ScenarioSession, _ order: DoctorOrder,
+        stepAt place: Int, from began: ContinuousClock.Instant, _ session: ScenarioSession, _ order: StepOrder,
         begun gate: Gate
     ) async {
         let step = scenario.schedule[place]

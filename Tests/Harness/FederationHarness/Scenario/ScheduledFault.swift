@@ -76,6 +76,10 @@ package enum Fault: Sendable, Equatable {
     case doctor(failing: [String], isOfPartner: Bool = false)
     /// A hard drill makes the target's region silent. Its command may be killed halfway.
     case drill(Target, hold: Duration, killsCommand: Bool)
+    /// Asks each node to drain until it agrees, and waits until it has ended.
+    case drain([Target])
+    /// A placement in two regions must reach this state. Whatever is scheduled later waits for that.
+    case waitFor(placement: String, RegionState)
     /// An operator changes the federation, when the changes before are complete.
     case change(FederationChange)
 }

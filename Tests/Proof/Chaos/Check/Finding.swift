@@ -16,6 +16,8 @@ package struct Finding: Sendable, Codable, Equatable {
         case oldVersion
         /// A node without a quorum served longer than the bound allows.
         case servedWithoutQuorum
+        /// A key was made while neither of two regions could go on.
+        case writtenWithoutQuorum
         /// A ciphertext that must open was refused, or opened to something else.
         case unopened
         /// A turnover or receipt that is not complete, a key that it lost, or a destroyed one that still decrypts.

@@ -28,6 +28,7 @@ package struct Judgement: Sendable, Equatable {
         let revocationLags = checker.checkRevocations()
         checker.checkVersions()
         let longestIsolated = checker.checkIsolation()
+        checker.checkStandstills()
         checker.checkCiphertexts()
         checker.checkPolicies()
         let mostLeaders = checker.checkLeaders()

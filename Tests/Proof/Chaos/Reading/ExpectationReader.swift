@@ -86,7 +86,7 @@ struct ExpectationReader {
     private var withoutStart: String? {
         let starts = schedule.contains { item in
             [.start, .roll].contains(item.verb)
-                || [.kill, .end, .lose, .losePower].contains(item.verb) && item.step.lasting != nil
+                || [.kill, .end, .drain, .lose, .losePower].contains(item.verb) && item.step.lasting != nil
         }
         return starts ? nil : "needs a node that starts again: 'start', 'roll', or a 'kill' with 'for'"
     }

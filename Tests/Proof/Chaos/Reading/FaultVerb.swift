@@ -4,7 +4,7 @@ enum FaultVerb: String, CaseIterable, Sendable {
     case cut, cutOneWay, split, flap, link, mend
     case slowDisk, failSync, fillDisk, freeDisk
     case stepClock, runClock, slowProcessor, killModules, loseHSM, loseKeyService
-    case wipe, rejoin, handOver, disableKey, storm, overload, pull, doctor, drill
+    case wipe, rejoin, handOver, disableKey, storm, overload, pull, doctor, drill, drain, waitFor
     case resize, move, replace, readdress, install, complete, rollOver, backUp, restore, recover, revive
 
     /// How a verb may be used.
@@ -29,7 +29,7 @@ enum FaultVerb: String, CaseIterable, Sendable {
         case .kill, .end, .pause, .lose, .split: Rule(lasting: .maybe, isForEtcd: true)
         case .start, .roll: Rule(isForEtcd: true)
         case .resume: Rule(after: [.pause], isForEtcd: true)
-        case .losePower: Rule(lasting: .maybe)
+        case .losePower, .drain: Rule(lasting: .maybe)
         case .cut: Rule(keys: ["from"], lasting: .maybe, isForEtcd: true)
         case .cutOneWay: Rule(keys: ["to"], lasting: .maybe, isForEtcd: true)
         case .flap: Rule(keys: ["from", "every"], lasting: .always, isForEtcd: true)
@@ -56,6 +56,7 @@ enum FaultVerb: String, CaseIterable, Sendable {
         case .install, .rollOver, .backUp: Rule(isAboutNodes: false)
         case .drill: Rule(keys: ["hold", "command"])
         case .doctor: Rule(keys: ["with", "of"], isAboutNodes: false)
+        case .waitFor: Rule(keys: ["state"], isAboutNodes: false)
         case .restore: Rule(keys: ["operators"], after: [.wipe], isAboutNodes: false)
         case .recover: Rule(after: [.kill, .end, .lose, .losePower], isAboutNodes: false)
         case .revive: Rule(keys: ["stay"], after: [.recover], isAboutNodes: false)

@@ -57,6 +57,7 @@ extension ScenarioReader {
         switch verb {
         case .kill: .kill(try nodes(object))
         case .end: .end(try nodes(object))
+        case .drain: .drain(try nodes(object))
         case .start: .start(try nodes(object))
         case .pause: .pause(try nodes(object))
         case .resume: .resume(try nodes(object))
@@ -90,6 +91,7 @@ extension ScenarioReader {
                 try lost(object), hold: try fields.required("hold").time(),
                 killsCommand: try fields.optional("command")?.word(DrillCommand.self) == .killed)
         case .doctor: .doctor(failing: try failingChecks(object, fields), isOfPartner: try isOfPartner(fields))
+        case .waitFor: try wait(for: object, state: fields.required("state"))
         case .resize, .move, .replace, .readdress, .install, .complete, .rollOver, .backUp, .restore, .recover, .revive:
             .change(try change(verb, object, fields))
         }

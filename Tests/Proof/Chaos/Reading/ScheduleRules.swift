@@ -33,7 +33,7 @@ struct ScheduleRules {
         guard needed.isEmpty || earlier.contains(where: { needed.contains($0.verb) }) else {
             return "\(verb) comes after one of \(FaultVerb.words(needed))"
         }
-        let previous = earlier.last { $0.verb != .doctor }
+        let previous = earlier.last { ![.doctor, .waitFor].contains($0.verb) }
         if item.step.fault.targets.contains(.same), previous?.verb.rule.isAboutNodes != true {
             return "'same' is whom the item before was about, and that was nobody"
         }
@@ -63,6 +63,7 @@ struct ScheduleRules {
         switch fault {
         case .disableKey(let name): (kinds, placement) = ([.crypto, .probe], name)
         case .overload(let name, _): (kinds, placement) = (Load.Kind.ofFiles.filter { $0 != .registers }, name)
+        case .waitFor(let name, _): (kinds, placement) = ([.writes], name)
         case .pull(let name, _): (kinds, placement) = ([.crypto], name)
         case .change(.revive(let name, _)): return missingLoad(of: [.pinned], on: name)
         default: return nil
@@ -87,13 +88,13 @@ extension Fault {
         case .kill(let targets), .end(let targets), .start(let targets), .pause(let targets), .resume(let targets),
             .roll(let targets), .losePower(let targets), .disk(let targets, _), .clockStep(let targets, _),
             .clockRate(let targets, _), .slowProcessor(let targets, _), .wipe(let targets),
-            .killModules(let targets), .loseHSM(let targets, _), .loseKeyService(let targets, _):
+            .killModules(let targets), .loseHSM(let targets, _), .loseKeyService(let targets, _), .drain(let targets):
             targets
         case .cut(let one, let other, _), .flap(let one, let other, _), .link(let one, let other, _, _): one + other
         case .split(let groups): groups.flatMap(\.self)
         case .loseRegion(let target), .rejoin(let target), .transfer(_, let target), .pull(_, let target): [target]
         case .drill(let target, _, _): [target]
-        case .mend, .disableKey, .storm, .overload, .doctor, .change: []
+        case .mend, .disableKey, .storm, .overload, .doctor, .waitFor, .change: []
         }
     }
 }

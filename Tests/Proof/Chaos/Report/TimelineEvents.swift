@@ -98,7 +98,7 @@ extension Fault {
 
     var stopsNodes: Bool {
         switch self {
-        case .kill, .end, .pause, .loseRegion, .losePower: true
+        case .kill, .end, .drain, .pause, .loseRegion, .losePower: true
         default: false
         }
     }

@@ -16,9 +16,12 @@ extension FederationUnderTest {
     ) async throws -> [String] {
         var wanted = patterns.map { LeakSearch.Wanted(label: $0.label, bytes: $0.bytes, placement: $0.placement) }
         for placement in topology.placements { wanted += try await names(of: placement.name) }
+        let canaries = state.withLock { $0.canaries }
+        wanted += canaries
         let search = LeakSearch(wanted: wanted)
         let placements = topology.placements.map(\.name)
         for placement in placements { try await checkSearch(search, placement) }
+        for placement in placements { try await checkSearch(for: canaries, in: placement) }
         let former = state.withLock { $0.formerHolders }
         var leaks: [String] = []
         for holder in former { leaks += try await remains(at: holder, search) }
@@ -93,6 +96,22 @@ extension FederationUnderTest {
         throw TestFailure(
             "the search for leaks",
             "finds nothing of \(placement) even \(onDisk ? "in the memories" : "on the disks") of its own holders")
+    }
+
+    /// Each kind of canary must show at a holder, on its disk and in its memory.
+    private func checkSearch(for all: [LeakSearch.Wanted], in placement: String) async throws {
+        let canaries = all.filter { $0.placement == placement }
+        guard !canaries.isEmpty, let holder = nodes(of: placement).first else { return }
+        let search = LeakSearch(wanted: canaries).search(of: placement)
+        let onDisk = try await searchDisk(of: holder, search)
+        let inMemory = try await searchMemory(of: holder, search)
+        let kinds = Dictionary(grouping: canaries.map(\.label)) { $0.prefix { $0 != " " } }
+        for (kind, labels) in kinds {
+            for hits in [onDisk, inMemory] where !hits.contains(where: { hit in labels.contains { hit.contains($0) } })
+            {
+                throw TestFailure("the search for leaks", "finds no \(kind) of \(placement) even at \(holder)")
+            }
+        }
     }
 
     private func searchDisk(of node: String, _ search: CanarySearch, needsAll: Bool = true) async throws -> [String] {

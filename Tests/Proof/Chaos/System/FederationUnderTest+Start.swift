@@ -28,8 +28,8 @@ extension FederationUnderTest {
         let watch = LeaderMonitor(statusClient, clock: clock)
         state.withLock { $0.watch = watch }
         let text = topology.text
-        // Non-voters are added once their group works, which takes several calls.
-        let repeats = topology.placements.contains { !$0.nonVoters.isEmpty }
+        // Non-voters are added once their group works, and two regions once they have a witness. Both take more calls.
+        let repeats = topology.placements.contains { !$0.nonVoters.isEmpty || $0.hasTwoRegions }
         try await retrying("the topology is not taken") {
             let plan = try await client.applyTopology(text, dryRun: false, repeats: repeats, timeout: .seconds(10))
             if repeats, let step = plan.steps.first { throw TestFailure(step.text, "is not done") }
@@ -42,6 +42,9 @@ extension FederationUnderTest {
             try await backups(of: placement).prepare()
         }
         for placement in topology.placements.map(\.name) { try await settle(placement) }
+        for placement in topology.placements where placement.hasTwoRegions {
+            _ = try await waitFor(.both, in: placement.name)
+        }
         for load in scenario.loads where load.kind == .proxy { try await startProxy(for: load) }
         for placement in scenario.exports { try await startExporter(of: placement) }
         if scenario.hasDrills { try await allowDrills() }

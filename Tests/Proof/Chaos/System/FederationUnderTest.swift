@@ -23,6 +23,8 @@ package final class FederationUnderTest: FederationSystem {
         var slowedBefore: [String: UInt64] = [:]
         /// What was sent to nodes outside a placement by those who attack it: it may be found in their memory.
         var brought: [[UInt8]] = []
+        /// Names that were written only to be searched for.
+        var canaries: [LeakSearch.Wanted] = []
         /// By placement, once the topology has changed: replicas stay where they are as long as they fit it.
         var holders: [String: [String]] = [:]
         var formerHolders: [FormerHolder] = []

@@ -160,7 +160,9 @@ struct SovereigntyPull: Sendable {
             throw TestFailure(node.name, "is in no region of the topology")
         }
         let wider = placement.jurisdictions + region.jurisdictions.filter { !placement.jurisdictions.contains($0) }
-        let moved = try [wider, region.jurisdictions].map { jurisdictions in
+        // A witness may be the only node of its jurisdiction, and then no file can move the placement there.
+        let choices = placement.hasTwoRegions ? [wider] : [wider, region.jurisdictions]
+        let moved = try choices.map { jurisdictions in
             let rule = rule(allowing: jurisdictions, ledIn: region)
             return try topology.with(placements: topology.placements.map { $0.name == rule.name ? rule : $0 }).text
         }
@@ -173,12 +175,13 @@ struct SovereigntyPull: Sendable {
         return moved + [disguised.text]
     }
 
-    /// The placement's rule with other jurisdictions, and with the region before all others.
+    /// The placement's rule with other jurisdictions, and with the region before all others. Two regions become three.
     private func rule(
         allowing jurisdictions: [String], ledIn region: FederationTopology.Region
     ) -> FederationTopology.Placement {
         FederationTopology.Placement(
-            name: placement.name, jurisdictions: jurisdictions, replicas: placement.replicas,
+            name: placement.name, jurisdictions: jurisdictions,
+            replicas: placement.hasTwoRegions ? 3 : placement.replicas,
             leaderPreference: [region.name], survive: placement.survive, maxStaleness: placement.maxStaleness,
             policy: placement.policy)
     }

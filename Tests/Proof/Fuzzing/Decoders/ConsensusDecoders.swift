@@ -42,8 +42,11 @@ enum ConsensusDecoders {
 
     private static let snapshot = FuzzedDecoder(
         "snapshot", from: "another node", shape: .protobuf, isCanonical: false,
-        seeds: { [try ConsensusSamples.snapshot.wireBytes(), try Snapshot().wireBytes()] },
-        decode: { try Snapshot(wireBytes: $0) }, encode: { try $0.wireBytes() })
+        seeds: {
+            var divided = ConsensusSamples.snapshot
+            divided.metadata.membership = ConsensusSamples.membershipWithRegions
+            return [try ConsensusSamples.snapshot.wireBytes(), try Snapshot().wireBytes(), try divided.wireBytes()]
+        }, decode: { try Snapshot(wireBytes: $0) }, encode: { try $0.wireBytes() })
 
     private static let membershipChange = FuzzedDecoder(
         "membership-change", from: "the log", isCanonical: true,
@@ -72,8 +75,12 @@ enum ConsensusDecoders {
     }
 
     private static let offer = FuzzedDecoder(
-        "snapshot-offer", from: "another node", isCanonical: true, seeds: { [try makeOffer().encoded()] },
-        decode: { try SnapshotOffer(decoding: $0) }, encode: { try $0.encoded() },
+        "snapshot-offer", from: "another node", isCanonical: true,
+        seeds: {
+            var divided = makeOffer()
+            divided.descriptor.metadata.membership = ConsensusSamples.membershipWithRegions
+            return [try makeOffer().encoded(), try divided.encoded()]
+        }, decode: { try SnapshotOffer(decoding: $0) }, encode: { try $0.encoded() },
         and: { offer in
             // Consensus gets the metadata in a message of its own; what an offer lets through, a message must too.
             let snapshot = Snapshot(metadata: offer.descriptor.metadata)

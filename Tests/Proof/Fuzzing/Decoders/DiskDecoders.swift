@@ -88,8 +88,8 @@ enum DiskDecoders {
 
     private static let membership = FuzzedDecoder(
         "membership", from: "the disk", isCanonical: true,
-        seeds: { [ConsensusSamples.membership.encoded, Membership().encoded] }, decode: { Membership(encoded: $0) },
-        encode: { $0.encoded })
+        seeds: { [ConsensusSamples.membership, Membership(), ConsensusSamples.membershipWithRegions].map(\.encoded) },
+        decode: { Membership(encoded: $0) }, encode: { $0.encoded })
 
     private static let descriptor = FuzzedDecoder(
         "snapshot-descriptor", from: "the disk", isCanonical: true, seeds: { [ConsensusSamples.descriptor.encoded] },

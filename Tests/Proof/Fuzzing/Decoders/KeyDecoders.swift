@@ -9,14 +9,25 @@ enum KeyDecoders {
             row("key-row") { [$0.key, try KeyDetailDecoders.rotatedKey()] }, row("tenant-row") { [$0.tenant] },
             row("epoch-row") { [$0.epoch] },
             row("policy-row") { [$0.policy] },
-            row("placement-row") { [PlacementRecord(placement: $0.placement, regions: KeySamples.regions)] },
+            row("placement-row", placementRows),
             row("bucket-row") { [Bucket(rows: [$0.key.bytes, []])] },
-            row("group-row") { [DirectoryGroup(id: 2, placement: $0.placement.name, replicas: [65537])] },
+            row("group-row", groupRows),
             row("directory-remnant-row") { _ in [directoryRemnant] },
         ] + AccessDecoders.all + LifecycleDecoders.all + ResourceDecoders.all + KeyDetailDecoders.all
         + BindingDecoders.all + TransitDecoders.all + MigrationDecoders.all + ObjectDecoders.all
         + PartnerDecoders.all
         + PublicationDecoders.all
+
+    private static func placementRows(_ samples: KeySamples) -> [PlacementRecord] {
+        [
+            PlacementRecord(placement: samples.placement, regions: KeySamples.regions),
+            RegionDecoders.placementRow(samples),
+        ]
+    }
+
+    private static func groupRows(_ samples: KeySamples) -> [DirectoryGroup] {
+        [DirectoryGroup(id: 2, placement: samples.placement.name, replicas: [65537]), RegionDecoders.groupRow(samples)]
+    }
 
     private static var directoryRemnant: DirectoryRemnant {
         let trail = Trail(marks: [Trail.Mark(id: MarkID(high: 1, low: 2), term: 3, first: 4, last: 5)])

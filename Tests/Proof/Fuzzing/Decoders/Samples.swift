@@ -13,6 +13,15 @@ enum ConsensusSamples {
         voters: [one, two, ReplicaID(0x3_0001)], learners: [ReplicaID(0x4_0002)],
         votersOutgoing: [one], learnersNext: [ReplicaID(0x5_0001)], autoLeave: true)
 
+    /// The second region is being replaced.
+    static var membershipWithRegions: Membership {
+        let three = ReplicaID(0x3_0001)
+        var members = Membership(voters: [one, three], votersOutgoing: [one, two], autoLeave: true)
+        members.regions = [RegionVoters("a", voters: [one]), RegionVoters("c", voters: [three])]
+        members.regionsOutgoing = [RegionVoters("a", voters: [one]), RegionVoters("b", voters: [two])]
+        return members
+    }
+
     static let snapshot = Snapshot(
         metadata: SnapshotMetadata(position: LogPosition(term: Term(4), index: LogIndex(90)), membership: membership),
         data: [1, 2, 3])
@@ -34,6 +43,8 @@ enum ConsensusSamples {
         MembershipChange(
             transition: .jointExplicit, changes: [.init(.addVoter, one), .init(.removeReplica, two)], context: [1, 2]),
         MembershipChange(changes: [.init(.addLearner, one), .init(.updateReplica, .none)]),
+        MembershipChange(changes: [.init(.removeReplica, two)], regions: membershipWithRegions.regions),
+        MembershipChange(changes: [.init(.addVoter, two)], regions: []),
     ]
 
     /// One of every kind that crosses the network.

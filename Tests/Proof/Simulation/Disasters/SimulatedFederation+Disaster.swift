@@ -27,7 +27,7 @@ extension SimulatedFederation {
     }
 
     func prepareDisaster() {
-        disaster.dueAt = now + random.milliseconds(1000..<4000)
+        disaster.dueAt = now + random.milliseconds(1000..<(plan.hasTwoRegions ? 12_000 : 4000))
         makeBackups()
         if plan.hasLineages { writeToEveryDirectory() }
         if plan.followsPlans { writeOnBothSides() }
@@ -50,7 +50,8 @@ extension SimulatedFederation {
             }
             let placements = (disaster.toRecover + disaster.toRestore).filter { $0 != SimulationPlan.directory }
             let areOpen = placements.allSatisfy { checker.groups[$0]?.mayLoseItsRows == false }
-            if disaster.losses.isEmpty, areOpen, disaster.fencedRecovery?.pending == nil { disaster.stage = .over }
+            let isWhole = disaster.losses.isEmpty && !(plan.hasTwoRegions && placements.contains(where: hasLostVoters))
+            if isWhole, areOpen, disaster.fencedRecovery?.pending == nil { disaster.stage = .over }
             // The last merge may ask for a turnover, which can take a day like any other.
             if plan.followsPlans, disaster.stage == .over { healingSince = now }
         case .over: break
@@ -59,6 +60,7 @@ extension SimulatedFederation {
 
     /// Whether the group has a new history whose founder is its only member, or has brought others in.
     func worksAgain(_ group: GroupID) -> Bool {
+        if goesOnWithoutRecovery(group) { return true }
         guard let known = checker.groups[group], let start = known.start, !known.isLost else { return false }
         return known.lastApplied.index > start.position.index
     }
@@ -70,7 +72,7 @@ extension SimulatedFederation {
         if plan.faults.contains(.lostEpochKeys) { return advanceLostEpochKey() }
         if plan.faults.contains(.missedMoves), !advanceMissedMove() { return }
         if plan.hasLaterHolders, !admitLaterHolder() { return }
-        let lost = chooseLostNodes()
+        guard let lost = plan.hasTwoRegions ? chooseLostRegion() : chooseLostNodes() else { return }
         if plan.faults.contains(.missedMoves) || isSurvivable(lost) { strike(lost) }
     }
 
@@ -79,7 +81,7 @@ extension SimulatedFederation {
         disaster.stage = .struck
         for work in manager.work {
             let voters = work.group == SimulationPlan.directory ? target.voters : work.desired
-            guard 2 * voters.count(where: lost.contains) > voters.count else { continue }
+            guard 2 * voters.count(where: lost.contains) > voters.count || takesRegion(lost, of: work) else { continue }
             if work.holders.allSatisfy(lost.contains), !plan.faults.contains(.missedMoves) {
                 disaster.toRestore.append(work.group)
                 checker.groups[work.group]?.wraps.isFollowed = false

@@ -17,6 +17,15 @@ enum KnownOutcome: Hashable, Sendable {
     }
 }
 
+extension CommandOutcome {
+    /// Whether it is a refusal that no idempotency record keeps, so that the request may yet take effect.
+    var leavesNoRecord: Bool { refusal?.code == .stale || isRefusedWhileAlone }
+
+    var isRefusedWhileAlone: Bool {
+        if case .rejected(.coded(let refusal)) = self { refusal.reason == .noNewKeysWhileAlone } else { false }
+    }
+}
+
 /// Everything that ever was true of one group, on all nodes. Nothing depends on the order of a dictionary.
 ///
 /// A recovery or a restore takes this object back to where the group goes on, and leaves a copy for the abandoned
@@ -89,6 +98,9 @@ final class GroupHistory {
     var durableEnd: [ReplicaID: LogIndex] = [:]
     var durableTerm: [ReplicaID: Term] = [:]
     var votes: [Candidacy: [ReplicaID]] = [:]
+    /// The region for which the witness has granted a candidacy, and the terms that were led by such a grant.
+    var grants: [Candidacy: String] = [:]
+    var termsAlone: Set<Term> = []
     /// Where the candidate's log ended, as it said when it asked for votes.
     var claims: [Candidacy: LogPosition] = [:]
     /// By leader: how far the others said to it in its term that their logs agree.
@@ -169,11 +181,11 @@ final class GroupHistory {
         keys = other.keys
     }
 
-    /// By payload: the entry that carried a command out. A refusal as `stale` has no effect.
+    /// By payload: the entry that carried a command out.
     var firstIndexes: [[UInt8]: LogIndex] {
         var found: [[UInt8]: LogIndex] = [:]
         for (index, entry) in applied {
-            guard case .key(let outcome) = outcomes[index], outcome.refusal?.code != .stale else { continue }
+            guard case .key(let outcome) = outcomes[index], !outcome.leavesNoRecord else { continue }
             found[entry.payload] = min(index, found[entry.payload] ?? index)
         }
         return found

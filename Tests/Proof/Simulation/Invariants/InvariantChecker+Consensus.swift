@@ -19,18 +19,27 @@ extension InvariantChecker {
         _ group: GroupID, _ term: Term, leader: ReplicaID, appliedFrom first: LogIndex, to last: LogIndex
     ) {
         guard let known = groups[group], let history = groups[group, on: leader] else { return }
-        let voters = known.votes[GroupHistory.Candidacy(term: term, candidate: leader)] ?? []
+        let candidacy = GroupHistory.Candidacy(term: term, candidate: leader)
+        let voters = known.votes[candidacy] ?? []
         require(
             history.memberships(from: first, to: last).contains {
-                $0.value.allVoters.contains(leader) && Self.isQuorum(of: $0.value, voters.contains)
+                $0.value.allVoters.contains(leader)
+                    && Self.isQuorum(of: $0.value, grantedTo: known.grants[candidacy], voters.contains)
             }, "I1",
             "group \(group.rawValue): \(leader.label) leads in term \(term.rawValue) by votes of "
                 + "\(voters.map(\.label).joined(separator: " ")) only")
     }
 
-    private static func isQuorum(of members: Membership, _ isOne: (ReplicaID) -> Bool) -> Bool {
-        [members.voters, members.votersOutgoing].allSatisfy { half in
-            half.isEmpty || 2 * half.count(where: isOne) > half.count
+    /// A half with two regions needs a majority in each, or in the one that the witness has granted the term.
+    private static func isQuorum(of members: Membership, grantedTo region: String?, _ isOne: (ReplicaID) -> Bool)
+        -> Bool
+    {
+        let given = members.allVoters.filter(isOne)
+        let isMajority = { (voters: [ReplicaID]) in 2 * voters.count(where: given.contains) > voters.count }
+        let halves = [(members.voters, members.regions), (members.votersOutgoing, members.regionsOutgoing)]
+        return halves.allSatisfy { voters, regions in
+            if let alone = regions.first(where: { $0.name == region }) { return isMajority(alone.voters) }
+            return regions.isEmpty ? voters.isEmpty || isMajority(voters) : regions.allSatisfy { isMajority($0.voters) }
         }
     }
 
@@ -144,10 +153,13 @@ extension InvariantChecker {
         to last: LogIndex
     ) {
         guard let known = groups[group], let history = groups[group, on: leader] else { return }
-        let heard = known.heard[GroupHistory.Candidacy(term: term, candidate: leader)] ?? [:]
+        let candidacy = GroupHistory.Candidacy(term: term, candidate: leader)
+        let heard = known.heard[candidacy] ?? [:]
         let own = known.durableEnd[leader] ?? .zero
         let isCounted = { (index: LogIndex, members: Membership) in
-            Self.isQuorum(of: members) { ($0 == leader ? own : heard[$0] ?? .zero) >= index }
+            Self.isQuorum(of: members, grantedTo: known.grants[candidacy]) {
+                ($0 == leader ? own : heard[$0] ?? .zero) >= index
+            }
         }
         let members = history.memberships(from: first, to: last)
         let mistake =
@@ -202,8 +214,9 @@ extension InvariantChecker {
     }
 
     private static func overlap(_ old: Membership, _ new: Membership) -> Bool {
-        if old.isJoint { return new.voters == old.voters && !new.isJoint || new == old }
-        if new.isJoint { return new.votersOutgoing == old.voters }
+        if old.isJoint { return new.voters == old.voters && new.regions == old.regions && !new.isJoint || new == old }
+        if new.isJoint { return new.votersOutgoing == old.voters && new.regionsOutgoing == old.regions }
+        if old.hasRegions || new.hasRegions { return new.voters == old.voters && new.regions == old.regions }
         let added = new.voters.count { !old.voters.contains($0) }
         let removed = old.voters.count { !new.voters.contains($0) }
         return added + removed <= 1

@@ -90,8 +90,7 @@ extension InvariantChecker {
             return
         }
         guard let known else {
-            // This refusal is not recorded: a node wraps anew under the same idempotency key.
-            if outcome.refusal?.code == .stale { return }
+            if outcome.leavesNoRecord { return }
             groups[group, on: replica]?.requests[payload] = .some(outcome)
             return
         }
@@ -184,6 +183,8 @@ final class CheckedStateMachine: ReplicatedStateMachine {
     }
 
     var compactionLimit: LogIndex? { inner.compactionLimit }
+
+    func witnessLineage(after commands: [LoggedCommand]) -> WitnessLineage? { inner.witnessLineage(after: commands) }
 
     func admits(_ change: MembershipProposal, in tables: inout TableTransaction) -> Bool? {
         inner.admits(change, in: &tables)

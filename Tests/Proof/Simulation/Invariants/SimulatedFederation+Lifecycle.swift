@@ -22,6 +22,7 @@ extension SimulatedFederation {
         let first = history.checked.index.rawValue + 1
         while history.checked.index < view.position.index {
             history.checked.index = LogIndex(history.checked.index.rawValue + 1)
+            if plan.hasTwoRegions { checkMaterial(inEntryAt: history.checked.index, of: known) }
             follow(entryAt: history.checked.index, of: known)
             followTransit(entryAt: history.checked.index, of: known)
             partnership?.follow(entryAt: history.checked.index, of: known)

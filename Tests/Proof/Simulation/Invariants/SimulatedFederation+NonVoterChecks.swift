@@ -33,8 +33,10 @@ extension SimulatedFederation {
         if isNewlyActive, others.contains(where: { view.holder($0) != nil && !received.contains($0) }) {
             events.note(.epochWithoutNonVoter)
         }
-        // The larger goals also ask where the voters are, which I55 follows.
-        guard epoch.state == .pending, !others.isEmpty, record.placement.survive == .node else { return }
+        // The larger goals and two regions also ask where the voters are, which I55 and I111 follow.
+        guard epoch.state == .pending, !others.isEmpty, record.placement.survive == .node,
+            !record.placement.hasTwoRegions
+        else { return }
         let voters = view.holders.filter { !others.contains($0.replica) }
         let present = voters.filter { received.contains($0.replica) }
         let hasMajority = present.count > max(voters.count, record.placement.replicas) / 2

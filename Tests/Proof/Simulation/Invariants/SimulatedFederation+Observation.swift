@@ -61,6 +61,10 @@ extension SimulatedFederation {
             if new.applied > old.applied {
                 checkMark(of: published.group, at: node)
                 observeKeys(of: published.group, at: node)
+                if plan.hasTwoRegions, phase != .setup {
+                    if published.group == SimulationPlan.directory { takeNewestDirectory() }
+                    checkWitnesses()
+                }
             }
             if new.freshAt != old.freshAt {
                 checkFreshnessIsOfItsHistory(published, at: node)
@@ -88,6 +92,7 @@ extension SimulatedFederation {
         checker.electionSafety(group, new.term, leader: node.replica)
         if !old.isLeader || old.term != new.term {
             record(.local, node, about: group, "leads in term \(new.term.rawValue)")
+            if plan.hasTwoRegions { observeMode(of: group, in: new.term, at: node) }
             checker.electedByQuorums(group, new.term, leader: node.replica, appliedFrom: old.applied, to: new.applied)
             checker.leaderCompleteness(group, leader: node.replica, in: new.term, log: log, lastIndex: log.lastIndex)
         } else if new.commit > old.commit {

@@ -15,6 +15,7 @@ extension SimulatedFederation {
             return
         }
         if plan.hasClouds { checkCloudGoal(of: group, with: members) }
+        if plan.hasTwoRegions { countRegions(from: known.value, to: members, in: group) }
         if plan.hasNonVoters { checkVotes(in: group, from: known.value, to: members) }
         // A group that was founded for a restore has no epoch at first.
         guard checker.groups[group]?.wraps.view.epochStatus.current != nil else { return }
@@ -47,7 +48,13 @@ extension SimulatedFederation {
 
     /// Takes the newest directory that a node has, and compares the disks with it.
     func observeDirectory() {
-        let before = target.directory
+        takeNewestDirectory()
+        for node in nodes where node.condition == .running { checkNothingIsLeft(at: node) }
+        if plan.hasClouds { checkCloudGoals() }
+    }
+
+    func takeNewestDirectory() {
+        let (before, indexBefore) = (target.directory, target.directoryIndex)
         for node in nodes where node.condition != .down && !node.isGivenUp {
             guard !checker.groups.isAbandoned(SimulationPlan.directory, on: node.replica) else { continue }
             let index = node.directory.position.index.rawValue
@@ -55,13 +62,10 @@ extension SimulatedFederation {
                 (target.directory, target.directoryIndex) = (node.directory.state, index)
             }
         }
-        if before.cluster != nil {
-            if !before.canReconfigure, target.directory.canReconfigure { events.note(.upgradeCompleted) }
-            for group in before.groups { count(from: group, to: target.directory.group(group.id)) }
-            for entry in target.directory.nodes { count(from: before.node(entry.number), to: entry) }
-        }
-        for node in nodes where node.condition == .running { checkNothingIsLeft(at: node) }
-        if plan.hasClouds { checkCloudGoals() }
+        guard before.cluster != nil, target.directoryIndex != indexBefore else { return }
+        if !before.canReconfigure, target.directory.canReconfigure { events.note(.upgradeCompleted) }
+        for group in before.groups { count(from: group, to: target.directory.group(group.id)) }
+        for entry in target.directory.nodes { count(from: before.node(entry.number), to: entry) }
     }
 
     /// I30: a node that the directory takes to be rid of a placement has neither its replica nor its epoch key. Nodes

@@ -23,6 +23,8 @@ final class SimulatedHolder {
     /// The epoch steps of the pass under way.
     var tried: [EpochStep] = []
     var isMaintainingKeys = false
+    /// Until then it waits for the outcome of a `ModeStep`.
+    var modeStepEnds: UInt64 = 0
 
     init(_ node: SimulatedNode, group: GroupID, view: KeyView, auditor: SimulatedAuditor?) {
         self.node = node

@@ -64,6 +64,9 @@ extension SimulatedFederation {
         let group = GroupID(row.id)
         var facts = DisasterFacts.Placement(row.placement.rawValue)
         facts.group = replicas(of: group)
+        facts.group.mode = row.regionMode
+        facts.group.regions = Dictionary(uniqueKeysWithValues: nodes.map { ($0.name, $0.region) })
+        if loneRegion(of: group) != nil { facts.group.loneLeader = leader(of: group)?.name }
         facts.holders = row.nodes.compactMap { state.node($0)?.name }
         facts.isAssigned = true
         facts.fullVoterCount = row.nodes.count

@@ -37,7 +37,7 @@ package final class RandomStreams {
     /// What draws without being a fault of its own. The raw values are the names of the streams.
     package enum Activity: String, CaseIterable, Sendable {
         case clocks, storeIDs, processes, latency, pace, clients, operators, controllers, maintenance, transit
-        case disaster, partnerLink, partnerDays, partnerRivals, remnants, bothSides, merges, samples, labels
+        case disaster, partnerLink, partnerDays, partnerRivals, remnants, bothSides, merges, samples, labels, modes
     }
 
     private let seed: UInt64

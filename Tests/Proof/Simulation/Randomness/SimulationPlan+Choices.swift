@@ -74,6 +74,7 @@ extension SimulationPlan {
         if admitsFloods { faults.insert(.floods) }
         if !isReconfigured, choice("scripted-disaster").draw(below: 4) == 0 { drawScriptedDisaster() }
         if !faults.isDisjoint(with: [.disasters, .scripted]), !followsPlans { draw(.unmarkedHistories, 1, in: 4) }
+        if faults.isDisjoint(with: .rivalsOfTwoRegions) { draw(.twoRegions, 1, in: 6) }
     }
 
     /// The recoveries of the directory come twice, because they have the most ways to go.

@@ -62,10 +62,9 @@ extension SimulatedFederation {
             let replicas = voters.compactMap { state.node($0)?.replica }.sorted()
             let nonVoters = work.nonVoters.compactMap { state.node(UInt16($0))?.replica }.sorted()
             guard replicas.count + nonVoters.count == work.holders.count else { return nil }
-            if placement.replicas != replicas.count {
-                placement.replicas = replicas.count
-                return .putPlacement(placement)
-            }
+            let present = placement
+            plan.fit(&placement, to: voters.map(Int.init))
+            if placement != present { return .putPlacement(placement) }
             let isAssigned = replicas == group.replicas && nonVoters == group.nonVoters
             return isAssigned ? nil : group.assigning(voters: replicas, nonVoters: nonVoters)
         }

@@ -14,7 +14,9 @@ extension SimulatedFederation {
         observeDirectory()
         if target.isUpgrading { upgrade() }
         let kinds = plan.faults.intersection(.reconfigurations).subtracting(.upgrades).elements
-        for kind in kinds { repeatChange(kind, every: kind == .replicaChanges ? 1000 : 4000) }
+        // Between the changes of a placement in two regions, its failover has to come back.
+        for kind in kinds { repeatChange(kind, every: kind == .replicaChanges && !plan.hasTwoRegions ? 1000 : 4000) }
+        if plan.hasTwoRegions { planNextOutage() }
         if plan.hasClouds { operateClouds() }
     }
 
@@ -32,9 +34,9 @@ extension SimulatedFederation {
         guard target.directory.canReconfigure, manager.wiped == nil, !nodes.contains(where: \.mustBeWiped) else {
             return
         }
-        trace.absorb(kind.rawValue)
+        trace.absorb(kind)
         switch kind {
-        case .replicaChanges: changeReplicas(by: random)
+        case .replicaChanges: if plan.hasTwoRegions { changeRegions(by: random) } else { changeReplicas(by: random) }
         case .nodeChanges: changeNodes(by: random)
         case .voterChanges:
             let count = min(3 + 2 * random.draw(below: 2), (staying.count - 1) | 1)
@@ -174,15 +176,19 @@ extension SimulatedFederation {
         events.note(.connectionsReset)
         let ways = nodes.filter { $0 !== node }.flatMap { [($0, node), (node, $0)] }
         for (from, to) in ways { network.cut(from.number, to.number) }
-        for (from, to) in ways where to.condition != .down {
-            guard let place = to.judged.firstIndex(where: { $0.replica == from.replica && $0.isAccepted && !$0.isOver })
-            else { continue }
-            to.judged.remove(at: place)
-            to.gate.disconnected(from.identity)
-            turn(to, [.peerDown(from.replica, died: true)])
-        }
+        for (from, to) in ways { endConnection(from: from, to: to) }
         schedule(at: now + UInt64(10 + random.draw(below: 300)) * 1_000_000) {
             for (from, to) in ways { self.network.mend(from.number, to.number) }
         }
+    }
+
+    /// The receiver takes the sender for dead, and lets it in again with its next message.
+    func endConnection(from: SimulatedNode, to: SimulatedNode) {
+        guard to.condition != .down,
+            let place = to.judged.firstIndex(where: { $0.replica == from.replica && $0.isAccepted && !$0.isOver })
+        else { return }
+        to.judged.remove(at: place)
+        to.gate.disconnected(from.identity)
+        turn(to, [.peerDown(from.replica, died: true)])
     }
 }

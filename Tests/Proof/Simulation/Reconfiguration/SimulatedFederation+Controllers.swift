@@ -17,6 +17,7 @@ extension SimulatedFederation {
             // A machine with an empty disk does nothing under its old id.
             if let wiped = manager.wiped, wiped == (node.number, node.incarnation) { continue }
             guard random.draw(below: 4) > 0 else { continue }
+            if plan.hasTwoRegions { controlModes(at: node) }
             if isIdle(node, SimulationPlan.directory) { controlDirectory(at: node, state) }
             for group in state.groups where isIdle(node, GroupID(group.id)) { control(group, at: node, state) }
             reviewRemnants(at: node)
@@ -70,8 +71,7 @@ extension SimulatedFederation {
         }
         guard node.place(of: group) != nil, let view = node.view(of: group) else {
             guard row.holders.contains(node.replica.rawValue) else { return }
-            return create(
-                group, Membership(voters: row.version == 1 ? row.replicas.map { ReplicaID($0) } : []), on: node)
+            return create(group, row.version == 1 ? Membership(founding: row, in: state) : Membership(), on: node)
         }
         guard let status = leadingStatus(of: group, at: node) else { return }
         node.inbox.append(.preferLeaders(group, preference(for: group)))
@@ -103,11 +103,10 @@ extension SimulatedFederation {
         guard let row = target.directory.group(group.rawValue), row.departure(of: node.replica.node)?.state == .released
         else { return false }
         if row.replicas.isEmpty, node.view(of: group)?.hasIrreplaceableData != true { return true }
-        guard let leader = leader(of: group), let members = leader.core?.status(of: group)?.membership else {
-            return false
-        }
+        guard let leader = leader(of: group), let status = leader.core?.status(of: group) else { return false }
+        let members = status.membership
         let answering = members.replicas.map { self.node(SimulatedNode.number(of: $0)) }.filter { answers($0, leader) }
-        let hasQuorum = 2 * answering.count { members.voters.contains($0.replica) } > members.voters.count
+        let hasQuorum = members.quorum(in: status.mode).outcome(answering.map(\.replica).contains) == .won
         guard hasQuorum, answering.contains(where: { answers($0, node) }), let view = leader.view(of: group) else {
             return false
         }
@@ -135,11 +134,11 @@ extension SimulatedFederation {
         case .propose(let body): submit(SimulatedManager.payload(body), to: group, at: node, for: .controller(group))
         case .tellDirectory(let body):
             submit(SimulatedManager.payload(body), to: SimulationPlan.directory, at: node, for: .controller(group))
-        case .changeMembers(.change(let changes)):
+        case .changeMembers(.change(let changes, let regions)):
             let operation = newOperation()
             operations[operation] = .controller(group)
             if changes.count > 1 { events.note(.jointEntered) }
-            let change = MembershipChange(changes: changes)
+            let change = MembershipChange(changes: changes, regions: regions)
             turn(node, [.changeMembership(group, change, deadline: deadline(at: node), node.answer(to: operation))])
         case .changeMembers(.handOver(let successors)):
             events.note(.leaderLeft)
@@ -161,7 +160,7 @@ extension LeaderStep {
         switch self {
         case .propose(let body): body.words
         case .tellDirectory(let body): caseName(of: body)
-        case .changeMembers(.change(let changes)):
+        case .changeMembers(.change(let changes, _)):
             changes.map { "\($0.kind) \($0.replica.label)" }.joined(separator: ", ")
         case .changeMembers(let step): caseName(of: step)
         }

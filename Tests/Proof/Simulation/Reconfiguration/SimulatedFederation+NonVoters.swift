@@ -34,6 +34,7 @@ extension SimulatedFederation {
             record(.management, node(chosen), about: work.group, "should be no non-voter")
         case 3:
             let seat = random.draw(below: work.desired.count)
+            guard !plan.hasTwoRegions || node(chosen).region == node(work.desired[seat]).region else { return }
             manager.work[place].chosenNonVoters = work.nonVoters.filter { $0 != chosen } + [work.desired[seat]]
             manager.work[place].desired[seat] = chosen
             record(.management, node(chosen), about: work.group, "should take the vote of n\(work.desired[seat])")

@@ -67,6 +67,8 @@ package struct Trace: Sendable {
     /// of one seed and is too frequent to be told in words.
     package mutating func absorb(_ word: UInt64) { hash.absorb(word) }
 
+    mutating func absorb(_ fault: Faults) { absorb(UInt64(fault.rawValue.trailingZeroBitCount)) }
+
     // MARK: Reading
 
     /// The last steps of one node, oldest first.

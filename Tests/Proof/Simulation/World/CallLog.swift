@@ -42,8 +42,8 @@ struct CallLog {
         guard case .write(_, let payload) = pending.call, let outcome = applied.outcome as? CommandOutcome else {
             return
         }
-        // A wrap under a replaced tenant key has no effect, and nodes do not show callers that refusal.
-        guard outcome.refusal?.code != .stale else {
+        // A copy of the request may still be accepted, after a new wrap or when both regions work again.
+        guard !outcome.leavesNoRecord else {
             return add(pending, client, .write(payload: payload, endedStale: true), reply: nil)
         }
         guard let answer = KeyAnswer(outcome) else { return }

@@ -1,8 +1,8 @@
 /// Kinds of trouble. Each seed switches some of them on: a run with all of them hides what a run with few would show
 /// (swarm testing: Groce et al., ISSTA 2012).
 package struct Faults: OptionSet, Hashable, Sendable {
-    package let rawValue: UInt64
-    package init(rawValue: UInt64) { self.rawValue = rawValue }
+    package let rawValue: UInt128
+    package init(rawValue: UInt128) { self.rawValue = rawValue }
 
     package static let loss = Faults(rawValue: 1 << 0)
     package static let duplication = Faults(rawValue: 1 << 1)
@@ -127,6 +127,16 @@ package struct Faults: OptionSet, Hashable, Sendable {
     package static let floods = Faults(rawValue: 1 << 62)
     package static let largeGroups: Faults = [.backgroundWork, .floods]
 
+    /// The one placement is in two regions, which fail in turn, and the directory is its witness.
+    package static let twoRegions = Faults(rawValue: 1 << 64)
+    /// What decides on the federation by itself, and so wins over `twoRegions`.
+    package static let rivalsOfTwoRegions: Faults = [.scripted, .partners]
+    /// What `twoRegions` switches off. A region's only disk must not lie, and the directory must stay a witness.
+    static let notInTwoRegions: Faults = [
+        .bitRot, .forgetfulDisks, .mixedPrograms, .upgrades, .nodeChanges, .voterChanges, .clouds, .floods,
+        .unmarkedHistories,
+    ]
+
     /// A leader is heard only by a paused follower, while the other voters elect the next one.
     package static let strandedAppends = Faults(rawValue: 1 << 44)
     /// With `restores`: a new epoch overtakes the first entry that loads a backup.
@@ -190,7 +200,7 @@ package struct Faults: OptionSet, Hashable, Sendable {
         (.fencedRecoveries, "fenced-recoveries"), (.earlierDisks, "earlier-disks"),
         (.missedRecoveries, "missed-recoveries"), (.missedMoves, "missed-moves"), (.lostEpochKeys, "lost-epoch-keys"),
         (.plannedRecoveries, "planned-recoveries"), (.unmarkedHistories, "unmarked-histories"),
-        (.diskCopies, "disk-copies"), (.revokedNames, "revoked-names"),
+        (.diskCopies, "disk-copies"), (.revokedNames, "revoked-names"), (.twoRegions, "two-regions"),
         (.strandedAppends, "stranded-appends"), (.overtakenLoads, "overtaken-loads"), (.laterHolders, "later-holders"),
         (.staleBackups, "stale-backups"), (.lateDestructions, "late-destructions"), (.backlogs, "backlogs"),
     ]
@@ -201,6 +211,11 @@ package struct Faults: OptionSet, Hashable, Sendable {
             preconditionFailure("\(text) is no single fault of Faults.names")
         }
         return known.name
+    }
+
+    /// These faults and the further ones, without those that would switch the further ones off.
+    package func adding(_ further: Faults) -> Faults {
+        subtracting(further.contains(.twoRegions) ? .rivalsOfTwoRegions : []).union(further)
     }
 
     package var elements: [Faults] { Self.names.map(\.fault).filter(contains) }

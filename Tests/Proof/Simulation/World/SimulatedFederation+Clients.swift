@@ -259,11 +259,12 @@ extension SimulatedFederation {
         }
     }
 
-    /// Every write of a client has an idempotency key, so its refusal is stored unless it is `stale`.
+    /// Every write of a client has an idempotency key.
     private func countRefusal(_ outcome: CommandOutcome?) {
+        guard outcome?.leavesNoRecord == false else { return }
         switch outcome {
         case .rejected(.worded): events.note(.refusalStoredAsSentence)
-        case .rejected(.coded(let refusal)) where refusal.code != .stale: events.note(.refusalStoredAsCode)
+        case .rejected(.coded): events.note(.refusalStoredAsCode)
         default: break
         }
     }

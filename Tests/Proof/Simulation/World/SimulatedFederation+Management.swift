@@ -287,7 +287,9 @@ extension SimulatedFederation {
                 && members.learners.allSatisfy {
                     isDirectoryLearner($0, work.group) || work.nonVoters.contains(SimulatedNode.number(of: $0))
                         || node.mustBeWiped && $0 == node.replica
-                } && (members.voters.count >= 3 || !members.voters.contains(node.replica))
+                }
+                && (members.voters.count >= 3 || !members.voters.contains(node.replica)
+                    || isBesideLoneRegion(node, of: work.group))
         }
     }
 

@@ -24,7 +24,7 @@ extension SimulatedFederation {
     private func inject(_ fault: Faults, by random: RandomStream) {
         let node = pickTarget(by: random)
         let time = UInt64(50 + random.draw(below: 4000)) * 1_000_000
-        trace.absorb(fault.rawValue)
+        trace.absorb(fault)
         switch fault {
         case .oneWayCuts: cutOneWay(node, for: time, by: random)
         case .partitions: partition(for: time, by: random)
@@ -274,6 +274,7 @@ extension SimulatedFederation {
         if let first = work.desired.first, work.group != SimulationPlan.directory, leader.number != first {
             return ("I27", "\(leader.name) leads, n\(first) should")
         }
+        if let pending = pendingFailover(of: work) { return ("I115", pending) }
         if let pending = pendingNonVoter(of: work) { return ("I80", pending) }
         if let pending = pendingSchedule(of: work.group) { return ("I77", pending) }
         return work.group == SimulationPlan.directory ? nil : pendingTurnover(of: work.group).map { ("I36", $0) }

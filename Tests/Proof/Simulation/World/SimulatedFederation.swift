@@ -143,16 +143,14 @@ package final class SimulatedFederation {
         let members = Membership(
             voters: nodes.prefix(voters).map(\.replica), learners: nodes.dropFirst(voters).map(\.replica))
         checker.begin(SimulationPlan.directory, membership: members)
-        for placement in plan.placements {
-            checker.begin(placement.group, membership: Membership(voters: placement.holders.map { node($0).replica }))
-        }
+        for placement in plan.placements { checker.begin(placement.group, membership: founders(of: placement)) }
         for node in nodes {
             putDisk(into: node)
             boot(node, after: .kept)
             create(SimulationPlan.directory, members, on: node)
         }
         for placement in plan.placements {
-            let membership = Membership(voters: placement.holders.map { node($0).replica })
+            let membership = founders(of: placement)
             for number in placement.holders {
                 node(number).epochKeys[placement.group] = [.first: WrapHistory.firstEpochKey]
                 create(placement.group, membership, on: node(number))
@@ -160,6 +158,16 @@ package final class SimulatedFederation {
         }
         for client in clients.indices { schedule(at: now + UInt64(client) * 1_000_000) { self.act(client) } }
         schedule(at: now, manageAgain)
+    }
+
+    private func founders(of placement: SimulationPlan.PlacementPlan) -> Membership {
+        let holders = placement.holders.map(node)
+        var members = Membership(voters: holders.map(\.replica))
+        guard plan.hasTwoRegions else { return members }
+        members.regions = plan.regions(of: placement.holders).map { region in
+            RegionVoters(region, voters: holders.filter { $0.region == region }.map(\.replica))
+        }
+        return members
     }
 
     /// Lets something happen at a time, after all that was scheduled for it before.

@@ -89,9 +89,11 @@ struct SimulatedManager {
         guard plan.isReconfigured else { return [] }
         let usual = FeatureLevel.reconfiguration - (plan.faults.contains(.upgrades) ? 1 : 0)
         let beginsWithNonVoters = plan.hasNonVoters && !plan.faults.contains(.upgrades)
-        var level = plan.hasDisaster || beginsWithClouds(plan) || beginsWithNonVoters ? FeatureLevel.highest : usual
+        let beginsAtHighest = plan.hasDisaster || beginsWithClouds(plan) || beginsWithNonVoters || plan.hasTwoRegions
+        var level = beginsAtHighest ? FeatureLevel.highest : usual
         if plan.hasDisaster, plan.faults.contains(.unmarkedHistories) { level = FeatureLevel.markedHistories - 1 }
         var bodies: [DirectoryCommand.Body] = [.raiseFeatureLevel(level)]
+        if plan.hasTwoRegions { bodies.append(.setVoters((1...directoryVoters(of: plan.nodes)).map { UInt16($0) })) }
         for placement in plan.placements {
             guard let rule = rule(of: placement, plan) else { continue }
             let replicas = placement.holders.map { SimulatedNode.replica(of: $0, 1).rawValue }
@@ -116,11 +118,11 @@ struct SimulatedManager {
 
     private static func rule(of placement: SimulationPlan.PlacementPlan, _ plan: SimulationPlan) -> Placement? {
         let survivesCloud = beginsWithClouds(plan) && placement == plan.placements.first
-        return (try? PlacementName(placement.name)).map {
-            Placement(
-                name: $0, allowedJurisdictions: placement.jurisdictions, replicas: placement.holders.count,
-                survive: survivesCloud ? .cloud : .node)
-        }
+        guard let name = try? PlacementName(placement.name) else { return nil }
+        var rule = Placement(
+            name: name, allowedJurisdictions: placement.jurisdictions, survive: survivesCloud ? .cloud : .node)
+        plan.fit(&rule, to: placement.holders)
+        return rule
     }
 
     static func directoryNode(_ node: SimulatedNode) -> DirectoryNode {

@@ -14,8 +14,9 @@ package struct SimulationPlan: Hashable, Sendable {
 
     package var seed: UInt64
     package var nodes = 0
-    /// Node `n` stands in region `(n - 1) % count`.
     package var regions: [RegionPlan] = []
+    /// By node: the place of its region. A further node `n` stands in region `(n - 1) % count`.
+    var regionOfNodes: [Int] = []
     package var placements: [PlacementPlan] = []
     package var faults: Faults = []
     package var clients = 0
@@ -65,7 +66,7 @@ package struct SimulationPlan: Hashable, Sendable {
     }
 
     /// Whether nodes change members themselves, as their directories say.
-    var isReconfigured: Bool { hasDisaster || !faults.isDisjoint(with: .reconfigurations) }
+    var isReconfigured: Bool { hasDisaster || !faults.isDisjoint(with: [.reconfigurations, .twoRegions]) }
 
     var hasDisaster: Bool { !faults.isDisjoint(with: [.recoveries, .restores]) }
 
@@ -96,18 +97,11 @@ package struct SimulationPlan: Hashable, Sendable {
         if faults.contains(.missedMoves) { return completedForMissedMoves }
         if faults.contains(.lostEpochKeys) { return completedForLostEpochKeys }
         if faults.contains(.diskCopies), stores == .inMemory { return completedForDiskCopies }
-        guard isReconfigured, var unused = placements.first else { return self }
+        if hasTwoRegions, !faults.contains(.partners) { return completedForTwoRegions }
         var plan = self
-        if hasDisaster {
-            plan.faults.subtract([.notInDisasters, .diskCopies])
-            // Operators need some seconds in which all survivors answer.
-            plan.pace = max(pace, 500_000_000)
-        }
-        if followsPlans {
-            plan.faults.subtract(.notWithPlans)
-            // Merges come after the recovery, and are to fall into the trouble too.
-            plan.trouble += 15_000_000_000
-        }
+        plan.faults.remove(.twoRegions)
+        guard plan.isReconfigured, var unused = placements.first else { return plan }
+        plan.makeRoomForDisaster()
         unused.name = Self.unused
         if plan.faults.contains(.placementRemovals) { plan.placements.append(unused) }
         for (place, placement) in plan.placements.enumerated() {
@@ -116,13 +110,24 @@ package struct SimulationPlan: Hashable, Sendable {
             guard holders.count >= 3 else {
                 // A plan that was made as small as this has no room for changes.
                 plan = self
-                plan.faults.subtract([.reconfigurations, .disasters])
+                plan.faults.subtract([.reconfigurations, .disasters, .twoRegions])
                 return plan
             }
             (plan.placements[place].group, plan.placements[place].holders) = (GroupID(UInt64(place + 2)), holders)
         }
         if plan.hasClouds { plan.regions = plan.regionsInClouds }
         return plan
+    }
+
+    mutating func makeRoomForDisaster() {
+        guard hasDisaster else { return }
+        faults.subtract([.notInDisasters, .diskCopies])
+        // Operators need some seconds in which all survivors answer.
+        pace = max(pace, 500_000_000)
+        guard followsPlans else { return }
+        faults.subtract(.notWithPlans)
+        // Merges come after the recovery, and are to fall into the trouble too.
+        trouble += 15_000_000_000
     }
 
     private var completedForLineages: SimulationPlan {
@@ -203,7 +208,9 @@ package struct SimulationPlan: Hashable, Sendable {
 
     var draws: UInt64 { seed ^ luck &* 0xD134_2543_DE82_EF95 }
 
-    func region(ofNode number: Int) -> RegionPlan { regions[(number - 1) % regions.count] }
+    func region(ofNode number: Int) -> RegionPlan {
+        regions[number <= regionOfNodes.count ? regionOfNodes[number - 1] : (number - 1) % regions.count]
+    }
 
     func permits(_ placement: PlacementPlan, node number: Int) -> Bool {
         placement.jurisdictions.contains(region(ofNode: number).jurisdiction)

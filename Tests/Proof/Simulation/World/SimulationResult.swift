@@ -131,6 +131,9 @@ package enum RareEvent: Int, Hashable, Sendable, CaseIterable {
     case cloudLost, writtenWithoutCloud
     case nonVoterAdded, nonVoterRemoved, nonVoterPromoted, voterDemoted, nonVoterAbandoned, epochWithoutNonVoter
     case recoveredFromNonVoter, recoveryApproved
+    case wentAlone, electedAgainAlone, wentBackToBoth, switchTimed, stoodAgainForWitness, secondRegionRefused
+    case lateWitnessCommandRefused, otherLineageRefused, refusedWhileAlone, createdWhileAlone, movedWhileAlone
+    case convertedToTwoRegions, convertedFromTwoRegions, regionReplaced, failoverAfterRecovery
     case epochTurnedOver, tenantKeyReplaced, crashInTurnover, wipeAttested
     case destroyedAtDeadline, destroyedOnRequest, destructionCancelled, receiptCompleted, versionImported
     case versionExported

@@ -69,6 +69,7 @@ struct AuditEffectTests {
         expectRoundTrip(.partner(.pulledBy(partner: name)), action: "pullKeys")
         expectRoundTrip(.federation(.nodeRemoved(name)), action: "applyTopology")
         expectRoundTrip(.federation(.revoked(subject: name)), action: "manageNodes")
+        expectRoundTrip(.federation(.alone(region: name)), action: "manageNodes")
         expectRoundTrip(.node(.seals([name], isIncomplete: false)), action: "addSeal")
         expectRoundTrip(.backup(.destinationSet(location: "/b", jurisdictions: [name])), action: "manageBackups")
         for event in ResourceSummary.NamedEvent.allCases {

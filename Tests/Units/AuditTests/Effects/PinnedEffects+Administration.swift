@@ -166,6 +166,8 @@ extension PinnedEffects {
         Pin(
             "manageNodes", "fenced replica removed, which ended with entry 8",
             .federation(.fencedReplicaRemoved(lastIndex: 8))),
+        Pin("manageNodes", "goes on alone in region a", .federation(.alone(region: "a"))),
+        Pin("manageNodes", "is no longer alone in one region", .federation(.noLongerAlone)),
         Pin("manageNodes", "prepared to be silent for 7000 ms", .federation(.silencePrepared(milliseconds: 7000))),
         Pin("manageNodes", "silent for at most 7000 ms", .federation(.silenceBegun(milliseconds: 7000))),
         Pin("manageNodes", "silent already", .federation(.silentAlready)),

@@ -61,8 +61,8 @@ struct ScenarioMistakeTests {
         + "'cut', 'cutOneWay', 'split', 'flap', 'link', 'mend', 'slowDisk', 'failSync', 'fillDisk', 'freeDisk', "
         + "'stepClock', 'runClock', 'slowProcessor', 'killModules', 'loseHSM', "
         + "'loseKeyService', 'wipe', 'rejoin', 'handOver', "
-        + "'disableKey', 'storm', 'overload', 'pull', 'doctor', 'drill', 'resize', 'move', 'replace', 'readdress', "
-        + "'install', "
+        + "'disableKey', 'storm', 'overload', 'pull', 'doctor', 'drill', 'drain', 'waitFor', 'resize', 'move', "
+        + "'replace', 'readdress', 'install', "
         + "'complete', 'rollOver', 'backUp', 'restore', 'recover', 'revive' is needed"
     static let share = "'0.95' is not a share; write it as 95%, at most 100%"
     static let fixed = Set(Measure.always.map(\.measure))

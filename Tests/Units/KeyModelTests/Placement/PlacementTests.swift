@@ -48,6 +48,7 @@ import Testing
         arguments: [
             (["EU"], 5, [String](), nil, "replicas are asked for"),
             (["EU"], 4, [], nil, "1, 3, 5 or 7"),
+            (["EU"], 2, [], nil, "in exactly two regions"),
             (["EU"], 3, ["us-east"], nil, "outside the allowed"),
             (["EU"], 3, ["mars"], nil, "not known"),
             (["EU"], 3, [], ["US"], "plaintext can be served in allowed jurisdictions only"),

@@ -435,5 +435,21 @@ enum PinnedRefusals {
         2703 mergeNotBegun(name) generationConflict
         2704 warningsChanged() generationConflict
         2710 mergeOvertaken(key) generationConflict
+        2800 regionCannotServeAlone(name) invalidRequest
+        2801 regionLacksNodes(name,count,count) invalidRequest
+        2802 regionsInOneCloud(names) invalidRequest
+        2803 regionsNotBalanced(placement,count,names) invalidRequest
+        2804 witnessVotersUnnamed(placement) invalidKeyState
+        2805 witnessNotApart(placement,name) invalidRequest
+        2806 groupHasNoWitness(placement) invalidRequest
+        2807 anotherWitness() generationConflict
+        2808 askerDoesNotVote(number) invalidRequest
+        2809 noFailoverOnRecord() invalidKeyState
+        2810 otherRegionAlone(name) invalidKeyState
+        2811 witnessTermOutdated(number) generationConflict
+        2812 logBeforeBothRegions(number) invalidKeyState
+        2813 modeOfAnotherTerm(number) generationConflict
+        2814 noNewKeysWhileAlone(placement,name) invalidKeyState
+        2815 regionLacksReceipts(epoch,name) invalidKeyState
         """
 }

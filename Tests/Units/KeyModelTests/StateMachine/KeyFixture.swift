@@ -14,6 +14,7 @@ struct KeyFixture {
         Region(name: "us-east", cloud: "aws", jurisdictions: ["US"]),
     ]
     var table = InMemoryKeyTable()
+    var term: UInt64 = 1
     var index: UInt64 = 0
     var now: Int64 = 1_000
 
@@ -50,7 +51,7 @@ struct KeyFixture {
     ) -> CommandOutcome {
         index += 1
         let header = CommandHeader(proposedAt: now, principal: principal, idempotency: idempotency)
-        return KeyStateMachine.apply(KeyCommand(body, header: header), at: (1, index), to: &table)
+        return KeyStateMachine.apply(KeyCommand(body, header: header), at: (term, index), to: &table)
     }
 
     /// Initialized only.

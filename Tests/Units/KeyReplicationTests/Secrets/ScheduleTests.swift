@@ -1,6 +1,7 @@
 import InMemoryTables
 import KeyModel
 import KeyReplication
+import Raft
 import Testing
 
 @Suite("Schedules of generated secrets")
@@ -191,6 +192,14 @@ struct ScheduleTests {
         try restored.take(.open(attempt: restored.attempt))
         #expect(Self.isDueAfterRestart(in: restored, at: date))
         try restored.accept([renewal])
+    }
+
+    @Test func `a schedule that is due waits while one region is alone`() throws {
+        try group.count(Self.period + Deadline.longestTick)
+        try group.accept([.raiseFeatureLevel(FeatureLevel.twoRegions), .beginMode(.alone(region: "eu-west", term: 1))])
+        #expect(!Self.isDueAfterRestart(in: group, at: Self.start + Self.period))
+        try group.accept([.beginMode(.both(term: 1, WitnessLineage(origin: 1, recovery: 0)))])
+        #expect(Self.isDueAfterRestart(in: group, at: Self.start + Self.period))
     }
 
     @Test func `a redo stops a schedule again`() throws {

@@ -25,6 +25,11 @@ struct TestGroup {
         for id in ids { add(id, membership: membership, configure: configure) }
     }
 
+    /// The members must be the replicas from 1 on, without a gap.
+    init(_ membership: Membership) {
+        for id in membership.replicas.sorted() { add(id, membership: membership) }
+    }
+
     /// Adds a replica that knows `membership` at index 1, or nothing.
     mutating func add(
         _ id: ReplicaID, membership: Membership?, configure: (inout RaftConfiguration) -> Void = { _ in }

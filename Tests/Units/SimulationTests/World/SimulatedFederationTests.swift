@@ -162,7 +162,7 @@ struct SimulatedFederationTests {
     @Test("With all faults together every rare event happens within few seeds") func rareEvents() {
         let everything = Faults.names.reduce(into: Faults()) { $0.insert($1.fault) }
             .subtracting([.reconfigurations, .disasters, .partners, .leases, .schedules, .largeGroups, .caches])
-            .subtracting([.scripted, .aimed])
+            .subtracting([.scripted, .aimed, .twoRegions])
         var totals = SimulationTotals()
         for seed: UInt64 in 1...30 { totals.add(SeedRun.result(of: seed, faults: everything)) }
         // Among all faults a leader seldom lives long enough to find its disk slow.
@@ -175,7 +175,7 @@ struct SimulatedFederationTests {
         let scripted: [RareEvent] = MissedMoveTests.events + LostEpochKeyTests.events + PlannedRecoveryTests.events
         let elsewhere =
             Self.changes.flatMap(\.events) + DisasterTests.kinds.flatMap(\.events) + PartnershipTests.events
-            + LineageTests.kinds.flatMap(\.events) + scripted
+            + LineageTests.kinds.flatMap(\.events) + TwoRegionTests.kinds.flatMap(\.events) + scripted
             + PinnedSeedTests.situations.flatMap(\.events).compactMap(RareEvent.init(name:))
         #expect(totals.events.missing.filter { !rarest.contains($0) && !elsewhere.contains($0) } == [])
     }

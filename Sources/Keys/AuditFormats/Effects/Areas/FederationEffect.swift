@@ -20,6 +20,9 @@ package enum FederationEffect: Hashable, Sendable {
     case unrevoked(subject: String)
     case replicaWiped
     case fencedReplicaRemoved(lastIndex: UInt64)
+    /// A placement in two regions goes on in this one.
+    case alone(region: String)
+    case noLongerAlone
 
     // Drills
     case silencePrepared(milliseconds: Int64)
@@ -51,6 +54,8 @@ extension FederationEffect: EffectArea {
         case .unrevoked(let subject): "unrevoke \(subject)"
         case .replicaWiped: "replica and epoch keys wiped"
         case .fencedReplicaRemoved(let index): "fenced replica removed, which ended with entry \(index)"
+        case .alone(let region): "goes on alone in region \(region)"
+        case .noLongerAlone: "is no longer alone in one region"
         case .silencePrepared(let length): "prepared to be silent for \(length) ms"
         case .silenceBegun(let length): "silent for at most \(length) ms"
         case .silentAlready: "silent already"
@@ -60,7 +65,8 @@ extension FederationEffect: EffectArea {
     }
 
     static let forms: [Form] =
-        fixed([.rehearsal, .backInService, .replicaWiped, .silentAlready, .silenceEnded, .wasNotSilent]) + withValues
+        fixed([.rehearsal, .backInService, .replicaWiped, .silentAlready, .silenceEnded, .wasNotSilent, .noLongerAlone])
+        + withValues
 
     private static let withValues: [Form] = [
         Form("fenced replica removed, which ended with entry #") { .fencedReplicaRemoved(lastIndex: $0.number(0)) },
@@ -80,6 +86,7 @@ extension FederationEffect: EffectArea {
         Form("out of service for # s") { .isolated(seconds: $0.number(0)) },
         Form("revoke %") { .revoked(subject: $0[0]) },
         Form("unrevoke %") { .unrevoked(subject: $0[0]) },
+        Form("goes on alone in region %") { .alone(region: $0[0]) },
         Form("prepared to be silent for # ms") { .silencePrepared(milliseconds: $0.number(0)) },
         Form("silent for at most # ms") { .silenceBegun(milliseconds: $0.number(0)) },
     ]

@@ -23,7 +23,7 @@
  * @property {Replica[]} replicas
  * @property {number} [emptyAge]
  * @property {string[]} violators
- * @property {"nothing" | "fewerVoters" | "election" | "noQuorum" | "unknown"} loss
+ * @property {"nothing" | "fewerVoters" | "election" | "goesAlone" | "noQuorum" | "unknown"} loss
  * @property {number} remaining
  */
 
@@ -39,6 +39,7 @@
  * @property {number} voters
  * @property {number} working
  * @property {{anyNode: boolean, fatalRegions: string[], fatalClouds: string[]}} [survives]
+ * @property {string} [mode]
  * @property {string} [advice]
  * @property {Cell[]} cells
  */

@@ -61,11 +61,12 @@ export function regionState({ nodes }) {
  * @param {Row} row
  * @returns {Verdict}
  */
-export function rowState({ state, working, voters }) {
+export function rowState({ state, working, voters, mode }) {
+  const details = mode ? [mode] : [];
   if (state === "unknown") return { tone: "unknown", text: "unknown" };
-  if (state === "noQuorum") return { tone: "bad", text: `no quorum, ${working} of ${voters}` };
-  if (state === "noLeader") return { tone: "warning", text: "no leader" };
-  return { tone: state === "healthy" ? "good" : "warning", text: `${working} of ${count(voters, "voter")}` };
+  if (state === "noQuorum") return { tone: "bad", text: `no quorum, ${working} of ${voters}`, details };
+  if (state === "noLeader") return { tone: "warning", text: "no leader", details };
+  return { tone: state === "healthy" ? "good" : "warning", text: `${working} of ${count(voters, "voter")}`, details };
 }
 
 /**
@@ -101,6 +102,7 @@ export function lossInRow(row, { loss, remaining }) {
   if (loss === "unknown") return { tone: "unknown", text: "unknown" };
   if (loss === "nothing") return { tone: "good", text: "not affected" };
   if (loss === "noQuorum") return { tone: "bad", text: "loses its quorum", details };
+  if (loss === "goesAlone") return { tone: "info", text: "goes on alone in its other region", details };
   if (loss === "election") return { tone: "info", text: "elects a new leader", details };
   return { tone: "good", text: "keeps its leader", details };
 }
@@ -116,11 +118,13 @@ export function lossOfRegion({ rows, regions }, column) {
   const rowsWith = (loss) => rows.filter((row) => row.cells[column].loss === loss && row.state !== "noQuorum");
   const broken = rowsWith("noQuorum");
   const electing = rowsWith("election");
+  const alone = rowsWith("goesAlone");
   const unknown = rowsWith("unknown");
   const down = rows.filter(({ state }) => state === "noQuorum");
   const parts = [
     broken.length > 0 && `${names(broken)} would have no quorum, and take no writes`,
     electing.length > 0 && `${names(electing)} would elect a new leader`,
+    alone.length > 0 && `${names(alone)} would go on alone in one region`,
     down.length > 0 && `${names(down)} would still have no quorum`,
     unknown.length > 0 && `the effect on ${names(unknown)} is unknown`,
   ].filter(Boolean);

@@ -323,7 +323,7 @@ package struct KeyRequest: Hashable, Sendable {
         case .initialize, .admitHolder, .removeHolder, .updatePlacement, .beginEpoch, .recordReceipt, .activateEpoch,
             .retireEpoch, .putTenantKey, .putPolicy, .deletePolicy, .raiseFeatureLevel, .assignReplicas, .close,
             .lifecycle, .maintenance, .access, .backup, .importVersion, .secret, .transit, .resources, .object,
-            .publication:
+            .publication, .beginMode:
             return nil
         }
         self.init(action, of: key, principal: command.header.principal, idempotency: command.header.idempotency)

@@ -1,0 +1,53 @@
+import Sovereignty
+
+/// What a placement in two regions does while one of them is alone. From feature level `twoRegions` on.
+extension KeyStateMachine {
+    static func beginMode<Table: KeyTable>(
+        _ change: ModeChange, inTerm term: UInt64, now: Int64, in table: inout Table
+    ) throws(Refusal) -> CommandOutcome {
+        var record = try placement(of: &table)
+        try FeatureLevel.validate(FeatureLevel.twoRegions, inForce: table.featureLevel())
+        if case .alone(let region, _) = change, !NameRules.isName(region) { throw Refusal(.malformedRegionName) }
+        guard let next = record.mode.applying(change, inTerm: term, at: now) else {
+            throw Refusal(.modeOfAnotherTerm, .number(change.term))
+        }
+        record.mode = next
+        table.setPlacement(record)
+        return .accepted
+    }
+
+    /// Refuses material that the loss of the one region would take along, if the owner has chosen so.
+    static func checkNotAlone<Table: KeyTable>(_ body: KeyCommand.Body, in table: inout Table) throws(Refusal) {
+        guard body.addsMaterial || body.activatesVersion, let record = table.placement(), record.refusesNewKeys,
+            let region = record.mode.aloneIn
+        else { return }
+        throw Refusal(.noNewKeysWhileAlone, .placement(record.placement.name), .name(region))
+    }
+
+    static func noteUnshared<Table: KeyTable>(_ body: KeyCommand.Body, at index: UInt64, in table: inout Table) {
+        guard body.addsMaterial, var record = table.placement(), record.isAlone else { return }
+        record.mode.unshared.add(at: index)
+        table.setPlacement(record)
+    }
+
+    static func noteShared<Table: KeyTable>(byBackupAt position: HistoryPosition, in table: inout Table) {
+        guard var record = table.placement(), record.isAlone, position.generation == record.generation else { return }
+        record.mode.unshared.noteBackup(through: position.index)
+        table.setPlacement(record)
+    }
+}
+
+extension KeyCommand.Body {
+    /// Whether it brings a key version or a secret's value that exists nowhere else. What a restore, a merge or a pull
+    /// brings has a source.
+    package var addsMaterial: Bool {
+        switch self {
+        case .createKey, .rotateKey, .importVersion: true
+        case .transit(let command): command.addsMaterial
+        case .secret(let command): if case .update(let update) = command.change { update.version != nil } else { false }
+        default: false
+        }
+    }
+
+    fileprivate var activatesVersion: Bool { if case .activateVersion = self { true } else { false } }
+}

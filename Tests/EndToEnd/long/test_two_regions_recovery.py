@@ -1,0 +1,125 @@
+"""Recoveries of a placement in two regions, and of its witness."""
+
+import json
+
+import pytest
+from disasters import APP, at, await_fence, await_refusal, insist, issue, launch, lose
+from health_probes import await_finding
+from two_regions import GENEVA, ORDERS, ZURICH, TwoRegions, more_regions, topology
+
+from disaster_driver.recovery_run import WAITS
+from local_federation import wait_for
+
+LATE = "ch/acme/late"
+KEPT = "ch/acme/kept"
+
+
+@pytest.fixture
+def site(start_federation, tmp_path) -> TwoRegions:
+    """Zurich has made a key and disabled another, and Geneva has missed both."""
+    site = TwoRegions(start_federation, tmp_path, topology())
+    issue(site.federation, APP, "app")
+    site.federation.allow(placement="ch", tenant="acme", actions=["use"], principal=APP)
+    site.create(KEPT)
+    site.lose("geneva")
+    site.create(LATE)
+    site.claviger(f"key disable {ORDERS}")
+    return site
+
+
+def kinds(rows: list[dict]) -> list[str]:
+    return [row["kind"] for row in rows]
+
+
+def leave_only_geneva(site: TwoRegions) -> None:
+    """Waits until the directory works again, so that only the placement is recovered."""
+    site.federation.kill(ZURICH)
+    launch(site.federation, GENEVA)
+
+    def needs_only_its_own_recovery() -> bool:
+        plan = site.claviger("recover --dry-run --output json", check=False).stdout
+        return bool(plan) and kinds(json.loads(plan)["steps"]) == ["recover"]
+
+    wait_for("the plan is to recover ch", needs_only_its_own_recovery)
+
+
+def recover(site: TwoRegions, options: str = "") -> dict:
+    result = site.claviger(f"recover --yes --output json {options}", check=False)
+    assert result.code == WAITS, result
+    return json.loads(result.stdout)
+
+
+def test_the_outdated_region_goes_on_held_and_gets_the_writes_when_the_other_returns(site):
+    federation = site.federation
+    leave_only_geneva(site)
+    await_refusal(federation, "stale", "decrypt", *at(federation, GENEVA), stdin=site.ciphertext(ORDERS))
+    assert "bring zurich back" in await_finding(federation, "warning", "regions", "ch")["advice"]
+    rehearsal = site.claviger("recover --dry-run", check=False).stderr
+    assert "region zurich has worked alone since" in rehearsal
+    assert "ends held" in rehearsal
+
+    report = recover(site)
+
+    assert "recover" in kinds(report["done"])
+    assert sorted(kinds(report["needs"])) == ["open", "start-node"]
+    # Geneva has not heard of the disable, so only the hold protects this key.
+    await_refusal(federation, "held", "decrypt", "--identity", "app", stdin=site.ciphertext(ORDERS))
+    assert "keyNotFound" in site.refusal(f"key show {LATE}")
+
+    launch(federation, ZURICH)
+    await_fence(federation, ZURICH)
+    report = recover(site)
+
+    assert {"rejoin-with-stores", "merge"} <= set(kinds(report["done"]))
+    assert kinds(report["needs"]) == ["open"]
+    site.claviger("placement open ch")
+    assert site.opens(LATE, "--identity", "app")
+    await_refusal(federation, "disabled", "decrypt", "--identity", "app", stdin=site.ciphertext(ORDERS))
+
+    site.lose("geneva")
+    site.create("ch/acme/after")
+    assert site.opens(LATE, *at(federation, ZURICH))
+
+
+def test_an_export_repeats_the_disable_and_the_placement_is_held_all_the_same(site):
+    export = site.federation.folder / "ch.jsonl"
+
+    def has_the_disable() -> bool:
+        export.unlink(missing_ok=True)
+        # The command may fail for the holder that is down.
+        site.claviger(f"audit export ch --jurisdiction CH --file {export}", check=False)
+        return export.exists() and '"disableKey"' in export.read_text()
+
+    wait_for("the export has the disable", has_the_disable)
+    leave_only_geneva(site)
+
+    report = recover(site, f"--audit {export}")
+
+    assert sorted(kinds(report["needs"])) == ["open", "start-node"]
+    site.claviger("placement open ch")
+    assert ("createKey", LATE) in [(row["action"], row.get("key")) for row in report["lost"]]
+    assert site.opens(KEPT, "--identity", "app")
+    await_refusal(site.federation, "disabled", "decrypt", "--identity", "app", stdin=site.ciphertext(ORDERS))
+
+
+def test_a_recovered_directory_grants_nothing_until_both_regions_have_committed(start_federation, tmp_path):
+    abroad = ("voters: [zurich-1, geneva-1, paris-1]", "voters: [paris-1, lyon-1, nice-1]")
+    site = TwoRegions(start_federation, tmp_path, topology(abroad, *more_regions("EU", "lyon", "nice")))
+    federation = site.federation
+    site.await_both()
+    lose(federation, "lyon-1", "nice-1")
+    federation.kill(GENEVA)
+
+    insist(federation, "placement", "recover", "--directory", "--yes")
+
+    wait_for("zurich has the recovered directory", lambda: not site.has_failover(ZURICH))
+    # The time limit outlasts the silence after which a region goes alone.
+    site.refusal("key create ch/acme/early --timeout 10")
+    assert site.record()["state"] == "no region may go on alone"
+    assert "no region may go on alone" in await_finding(federation, "warning", "regions", "ch")["text"]
+
+    launch(federation, GENEVA)
+    site.lose("zurich")
+
+    site.create(LATE)
+    assert site.opens(ORDERS, *at(federation, GENEVA))

@@ -1,0 +1,89 @@
+import Cluster
+import KeyModel
+import KeyReplication
+import Raft
+import Sovereignty
+import Testing
+
+/// Node 1 is left, and node 2 with the other region is silent. The log of node 1 ends in term 3.
+@Suite("What a node decides about the recovery of a placement in two regions")
+struct RegionRecoveryTests {
+    private static let otherAlone = WitnessRecord(mode: .alone(RegionScene.other), term: 4, bothTerm: 3, since: 7_000)
+
+    private func scene(witness: WitnessRecord) throws -> Scene {
+        let scene = try Scene(level: FeatureLevel.twoRegions)
+        try scene.accept(.removeHolder(replica: ReplicaID(node: 3).rawValue))
+        scene.evidence.directory = RegionScene.directory
+        scene.evidence.directory.cluster?.recoveries = []
+        scene.evidence.directory.groups[0].witness = witness
+        scene.evidence.own = .init(members: RegionScene.members, log: Scene.log(50))
+        scene.evidence.own?.sinceQuorum = .seconds(60)
+        return scene
+    }
+
+    private func step(in scene: Scene) throws(KMSError) -> RecoveryStep {
+        try scene.decide { evidence throws(KMSError) in
+            try RecoveryStep.next(for: scene.request, by: Scene.operatorName, given: evidence)
+        }
+    }
+
+    /// Nil if the recovery is refused as needless.
+    private func plan(in scene: Scene) throws -> RecoveryPlan? {
+        do throws(KMSError) {
+            return try step(in: scene).plan
+        } catch {
+            guard error.label == "recoveryNotNeeded" else { throw error }
+            return nil
+        }
+    }
+
+    @Test func `a region that can get a grant is not recovered`() throws {
+        let rows: [(mode: RegionMode, bothTerm: UInt64, isNeeded: Bool)] = [
+            (.both, 3, false), (.alone(RegionScene.own), 3, false), (.alone(RegionScene.other), 3, true),
+            (.noFailover, 3, true), (.both, 4, true),
+        ]
+        for (mode, bothTerm, isNeeded) in rows {
+            let witness = WitnessRecord(mode: mode, term: 4, bothTerm: bothTerm, since: 1)
+            let lost = try plan(in: scene(witness: witness))?.lost
+            #expect(lost == (isNeeded ? ["n2"] : nil), "\(witness)")
+        }
+    }
+
+    @Test func `two regions that both answer are not recovered, whatever is on record`() throws {
+        let both = try scene(witness: Self.otherAlone)
+        both.answer(2, with: Scene.log(60))
+        let found = try plan(in: both)
+        #expect(found == nil)
+    }
+
+    /// A recovery of the directory and an interrupted claim both end the failover before the plan is made.
+    @Test func `the plan names a lost region that has worked alone, or may have`() throws {
+        let rows: [(witness: WitnessRecord, warning: String)] = [
+            (Self.otherAlone, "region eu-central has worked alone since 1970-01-01T00:00:07Z"),
+            (Self.otherAlone.withoutFailover(at: 9_000), "region eu-central may have worked alone"),
+        ]
+        for (witness, warning) in rows {
+            let found = try #require(try plan(in: scene(witness: witness)))
+            #expect(found.mustHold)
+            #expect(found.warnings.first?.hasPrefix(warning) == true, "\(found.warnings)")
+        }
+    }
+
+    @Test func `the placement ends held unless no other region can have worked alone`() throws {
+        let ownAlone = WitnessRecord(mode: .alone(RegionScene.own), term: 5, bothTerm: 4, since: 1)
+        #expect(try holds(scene(witness: Self.otherAlone)))
+        #expect(try !holds(scene(witness: ownAlone)))
+    }
+
+    /// Whether the first entry of the new history holds the placement, although the caller has not asked for that.
+    private func holds(_ scene: Scene) throws -> Bool {
+        scene.request.shownIndex = 50
+        guard case .goOn(_, let history) = try step(in: scene) else { throw KMSError(.internalError, "it is refused") }
+        let header = CommandHeader(proposedAt: scene.evidence.date, principal: Scene.operatorName)
+        let actions = try history.actions(header: header, ownEntry: Scene.node(1)) { [UInt8](repeating: 1, count: 16) }
+        guard case .goOnAlone(let start)? = actions.last,
+            case .backup(.restoration(.close(_, let opening, _))) = try KeyCommandCodec.decode(start.command).body
+        else { throw KMSError(.internalError, "\(actions)") }
+        return opening.holds
+    }
+}
