@@ -9,16 +9,16 @@ load:
   - lifecycle: {placement: ch, rate: 10, clients: 2, keys: 4}
   - crypto: {placement: ch, rate: 100}
   - probe: {placement: ch, rate: 30}
-length: 32s
+length: 34s
 schedule:
   - {at: 2s, kill: region geneva}
   - {at: 3s, waitFor: ch, state: alone in zurich}
   - {at: 7s, kill: region zurich}
   - {at: 8s, start: region geneva}
   - {at: 9s, waitFor: ch, state: stale in geneva}
-  - {at: 13s, doctor: fails, with: [node, quorum, serving]}
-  - {at: 19s, start: region zurich}
-  - {at: 20s, waitFor: ch, state: both}
+  - {at: 17s, doctor: fails, with: [node, quorum, serving]}
+  - {at: 22s, start: region zurich}
+  - {at: 23s, waitFor: ch, state: both}
 expect:
-  writesBack: 22s
+  writesBack: 25s
   writers: 1

@@ -9,7 +9,7 @@ load:
   - lifecycle: {placement: ch, rate: 20, clients: 2, keys: 4}
   - crypto: {placement: ch, rate: 150}
   - probe: {placement: ch, rate: 30}
-length: 38s
+length: 43s
 schedule:
   - {at: 2s, kill: region geneva}
   - {at: 3s, waitFor: ch, state: alone in zurich}
@@ -17,11 +17,11 @@ schedule:
   - {at: 11s, waitFor: ch, state: alone in zurich}
   - {at: 12s, kill: zurich-1, for: 1s}
   - {at: 14s, waitFor: ch, state: stale in zurich}
-  - {at: 15s, doctor: fails, with: [node, quorum, serving]}
-  - {at: 20s, start: paris-1}
-  - {at: 21s, waitFor: ch, state: alone in zurich}
-  - {at: 27s, start: region geneva}
-  - {at: 28s, waitFor: ch, state: both}
+  - {at: 20s, doctor: fails, with: [node, quorum, serving]}
+  - {at: 25s, start: paris-1}
+  - {at: 26s, waitFor: ch, state: alone in zurich}
+  - {at: 32s, start: region geneva}
+  - {at: 33s, waitFor: ch, state: both}
 expect:
-  writesBack: 18s
+  writesBack: 23s
   writers: 1

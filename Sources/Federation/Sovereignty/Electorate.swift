@@ -45,6 +45,7 @@ package struct Electorate<Voter: Hashable & Sendable>: Sendable {
         return isLed || hasWitness && mode.admits(region.name) ? .goesOnAlone(in: region.name) : .stops
     }
 
+    /// Whether the voters that work can commit, if need be in one region alone.
     package func canGoOn(with works: (Voter) -> Bool) -> Bool { outlook(with: works) != .stops }
 
     /// How many more voters may fail, whichever they are. It is negative if the group cannot go on.

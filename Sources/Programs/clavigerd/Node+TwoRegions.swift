@@ -18,7 +18,8 @@ extension MetricName {
 extension Node {
     /// Every node has the directory, so the alerts fire also if no holder can be scraped.
     func registerRegionMetrics() {
-        let (directory, placements) = (directory, placements)
+        let directory = directory
+        let placements = placements
         metrics.observe(MetricName.regionAlone, help: "1 while this region of a placement is alone, by the directory.")
         {
             directory.state.groups.flatMap { group in

@@ -86,7 +86,8 @@ final class Node: Sendable {
         runner = CallRunner(core: core, fence: fence, isolation: isolation, metrics: metrics)
         federation = FederationService(
             core: core, controller: controllers.directory, network: network, hints: controllers.hints,
-            startDrain: { [runner] in Self.startDrain(of: runner) }, isolation: isolation)
+            startDrain: { [runner] in Self.startDrain(of: runner) }, isDraining: { [runner] in runner.isDraining },
+            isolation: isolation)
         backups = NodeBackups(settings, on: resources, federation: federation, remnants: controllers.remnants)
         auditing = try NodeAudit(settings, on: resources, core: core, metrics: metrics, logger: logger)
         compliance = try NodeCompliance(

@@ -60,16 +60,16 @@ struct NodeControllers: Sendable {
         directoryRemnants = DirectoryRemnantKeeper(core: core, store: DirectoryRemnantStore(data: settings.data)) {
             core.failures.report($0, during: "remnant keeper")
         }
+        let note = { @Sendable (problem: KMSError, controller: String) in
+            core.failures.report(problem, during: controller)
+            logger.debug("\(controller)", metadata: [LogKey.errorReason: "\(problem)"])
+        }
         placements = PlacementController(core: core, remnants: remnants) { placement in
             logger.notice("replica and epoch keys wiped", metadata: [LogKey.placement: "\(placement)"])
-        } observe: { problem in
-            core.failures.report(problem, during: "placement controller")
-            logger.debug("placement controller", metadata: [LogKey.errorReason: "\(problem)"])
+        } observe: {
+            note($0, "placement controller")
         }
-        modes = ModeController(core: core) { problem in
-            core.failures.report(problem, during: "mode controller")
-            logger.debug("mode controller", metadata: [LogKey.errorReason: "\(problem)"])
-        }
+        modes = ModeController(core: core) { note($0, "mode controller") }
         let node = settings.node
         let entry = DirectoryNode(
             name: node.name, number: node.number, incarnation: resources.identity.incarnation, region: node.region,
@@ -81,10 +81,7 @@ struct NodeControllers: Sendable {
                 clusterID: settings.topology.clusterID, regions: settings.topology.regions.map { KeyModel.Region($0) },
                 operators: settings.topology.operators.map(\.uri), node: entry),
             wallClock: Node.wallClock
-        ) { problem in
-            core.failures.report(problem, during: "directory controller")
-            logger.debug("directory controller", metadata: [LogKey.errorReason: "\(problem)"])
-        }
+        ) { note($0, "directory controller") }
         hints = LeaderHints(core: core, network: resources.network)
         addresses = AddressBook(core: core, own: PeerAddress(node), configured: settings.peers) {
             [network = resources.network] peers in

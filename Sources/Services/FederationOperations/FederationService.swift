@@ -14,12 +14,13 @@ package final class FederationService: Sendable {
     let network: any PeerNetwork
     private let hints: LeaderHints
     private let startDrain: @Sendable () -> Void
+    let drainReservation: DrainReservation
     /// The isolation of this node for drills.
     package let isolation: NodeIsolation
 
     package init(
         core: NodeCore, controller: DirectoryController, network: any PeerNetwork, hints: LeaderHints,
-        startDrain: @escaping @Sendable () -> Void, isolation: NodeIsolation
+        startDrain: @escaping @Sendable () -> Void, isDraining: @escaping @Sendable () -> Bool, isolation: NodeIsolation
     ) {
         self.core = core
         self.controller = controller
@@ -27,6 +28,7 @@ package final class FederationService: Sendable {
         self.hints = hints
         self.startDrain = startDrain
         self.isolation = isolation
+        drainReservation = DrainReservation(on: network, isDraining: isDraining)
         ProgramSurvey.serve(on: network)
     }
 

@@ -68,5 +68,5 @@ def test_no_drill_takes_the_region_that_is_alone(start_federation, tmp_path):
     refused = site.federation.claviger(*hard("zurich", "5s"), check=False)
 
     assert refused.code == 1
-    assert "placement ch: alone in zurich since" in refused.stderr
+    assert "placement ch: alone in zurich;" in refused.stderr
     assert "probes run" not in refused.stderr

@@ -1,5 +1,7 @@
 """What commands, reports, metrics and probes tell of a placement in two regions."""
 
+from concurrent.futures import ThreadPoolExecutor
+
 import pytest
 from health_probes import await_finding, probe
 from two_regions import GENEVA, WITNESS, ZURICH, TwoRegions, topology
@@ -84,6 +86,21 @@ def test_all_tell_since_when_a_region_is_alone_and_that_it_is_no_longer(site):
         return "goes on alone in region geneva" in records and "is no longer alone in one region" in records
 
     wait_for("the region that was away has the audit records of both changes", has_both_records)
+
+
+def test_only_one_of_two_drains_at_once_succeeds(site):
+    with ThreadPoolExecutor() as pool:
+        drains = pool.map(lambda node: site.claviger(f"node drain {node} --timeout 4", check=False), [ZURICH, GENEVA])
+
+    assert sorted(drain.code for drain in drains) == [0, 1]
+    site.create("ch/acme/late")
+
+
+def test_the_state_is_not_trusted_while_the_directory_has_no_majority(site):
+    site.federation.kill(WITNESS, GENEVA)
+
+    wait_for("the state is marked", lambda: site.record()["state"].startswith("the directory has no majority"))
+    assert not site.record()["eitherMayGoOn"]
 
 
 def test_the_voter_that_is_alone_refuses_a_drain_until_the_other_is_ready(site):

@@ -3,7 +3,7 @@
 import json
 
 import pytest
-from disasters import APP, at, await_fence, await_refusal, insist, issue, launch, lose
+from disasters import APP, at, await_fence, await_refusal, back_up, insist, issue, launch, lose, name_custodians
 from health_probes import await_finding
 from two_regions import GENEVA, ORDERS, ZURICH, TwoRegions, more_regions, topology
 
@@ -20,6 +20,7 @@ def site(start_federation, tmp_path) -> TwoRegions:
     site = TwoRegions(start_federation, tmp_path, topology())
     issue(site.federation, APP, "app")
     site.federation.allow(placement="ch", tenant="acme", actions=["use"], principal=APP)
+    name_custodians(site.federation, "ch", "CH")
     site.create(KEPT)
     site.lose("geneva")
     site.create(LATE)
@@ -99,6 +100,34 @@ def test_an_export_repeats_the_disable_and_the_placement_is_held_all_the_same(si
     site.claviger("placement open ch")
     assert ("createKey", LATE) in [(row["action"], row.get("key")) for row in report["lost"]]
     assert site.opens(KEPT, "--identity", "app")
+    await_refusal(site.federation, "disabled", "decrypt", "--identity", "app", stdin=site.ciphertext(ORDERS))
+
+
+def test_a_backup_that_is_ahead_does_not_end_the_hold(site):
+    federation = site.federation
+    back_up(federation, "ch")
+    site.claviger(f"key disable {KEPT}")
+    leave_only_geneva(site)
+    assert "add 'ch --from serving'" in site.claviger("recover --yes --backups srv/backups", check=False).stdout
+
+    lose(federation, ZURICH)
+    launch(federation, ZURICH)
+    report = recover(site, "--backups srv/backups")
+
+    assert "restore" in kinds(report["done"])
+    assert kinds(report["needs"]) == ["open"]
+    await_refusal(federation, "held", "decrypt", "--identity", "app", stdin=site.ciphertext(KEPT))
+
+
+def test_the_survivor_takes_the_keys_of_a_backup_without_the_lost_region(site):
+    back_up(site.federation, "ch")
+    leave_only_geneva(site)
+
+    report = recover(site, "ch --from serving --backups srv/backups")
+
+    assert sorted(kinds(report["needs"])) == ["open", "start-node"]
+    site.claviger("placement open ch")
+    assert site.opens(LATE, "--identity", "app")
     await_refusal(site.federation, "disabled", "decrypt", "--identity", "app", stdin=site.ciphertext(ORDERS))
 
 

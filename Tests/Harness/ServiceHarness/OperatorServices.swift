@@ -14,7 +14,7 @@ package struct OperatorServices: Sendable {
     package init(_ node: FederationNode) throws {
         federation = FederationService(
             core: node.core, controller: node.directoryController, network: node.network,
-            hints: LeaderHints(core: node.core, network: node.network), startDrain: {},
+            hints: LeaderHints(core: node.core, network: node.network), startDrain: {}, isDraining: { false },
             isolation: NodeIsolation(handOver: { true }, takeUp: {}))
         backups = BackupService(
             core: node.core, federation: FederationBackup(federation: federation, file: try Self.topology()))

@@ -9,7 +9,7 @@ struct ModelCommand: ParsableCommand {
         discussion: "Exits with 1 when the design violates a check, or when a mistake violates none.")
 
     @Option(help: "Search only with this mistake, and print the shortest way to its violation.")
-    var mistake: WitnessModel.Mistake?
+    var mistake: ModeModel.Mistake?
 
     @Option(help: ArgumentHelp("Also write the counts to this file.", valueName: "file")) var json: String?
 
@@ -20,7 +20,7 @@ struct ModelCommand: ParsableCommand {
         var missed = 0
     }
 
-    private static let sizes: [WitnessModel.Size] = [
+    private static let sizes: [ModeModel.Size] = [
         .init(1, 1, terms: 5, writes: 1), .init(1, 1, terms: 4, replaces: true),
         .init(1, 1, terms: 4, recovers: true), .init(3, 1, terms: 3), .init(3, 1, terms: 2, recovers: true),
         .init(3, 3, terms: 2),
@@ -30,13 +30,13 @@ struct ModelCommand: ParsableCommand {
         let file = try JSONFile.emptied(at: json)
         var summary = Summary()
         for size in mistake == nil ? Self.sizes : [] {
-            let result = WitnessModel(size).search()
+            let result = ModeModel(size).search()
             try report(result, of: "\(size)", withTrace: true)
             summary.states += result.states
             if result.violation != nil { summary.violations += 1 }
         }
-        for seeded in mistake.map({ [$0] }) ?? WitnessModel.Mistake.allCases {
-            let result = WitnessModel(seeded.size, with: seeded).search()
+        for seeded in mistake.map({ [$0] }) ?? ModeModel.Mistake.allCases {
+            let result = ModeModel(seeded.size, with: seeded).search()
             try report(result, of: "with the mistake \(seeded.rawValue)", withTrace: mistake != nil)
             if result.violation == nil { summary.missed += 1 } else { summary.found += 1 }
         }
@@ -44,10 +44,10 @@ struct ModelCommand: ParsableCommand {
         if summary.violations + summary.missed > 0 { throw ExitCode(1) }
     }
 
-    private func report(_ result: WitnessModel.Result, of search: String, withTrace: Bool) throws {
+    private func report(_ result: ModeModel.Result, of search: String, withTrace: Bool) throws {
         try Console.say("\(search): \(result.states) states, \(result.violation ?? "no violation")")
         for step in withTrace ? result.trace : [] { try Console.say("  \(step)") }
     }
 }
 
-extension WitnessModel.Mistake: ExpressibleByArgument {}
+extension ModeModel.Mistake: ExpressibleByArgument {}

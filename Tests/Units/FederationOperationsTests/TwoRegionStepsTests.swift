@@ -94,6 +94,7 @@ struct TwoRegionStepsTests {
         let alone = try plan(from: running(.alone("a")), to: Self.pair, unreachable: [2])
         #expect(recorded.lines.isEmpty && recorded.steps.isEmpty && recorded.unawaitedSteps.isEmpty)
         #expect(expected.steps.map(\.text) == [Self.failover])
+        #expect(try plan(from: running(.alone("a")), to: Self.pair).steps.map(\.text) == [Self.failover])
         #expect(alone.steps.isEmpty && alone.unawaitedSteps == [Self.failover])
     }
 

@@ -50,7 +50,7 @@ struct TwoRegionRuleTests {
             \(nodes.joined(separator: "\n"))
             directory: {voters: [\(voters)]}
             placements:
-              ch: {jurisdictions: [CH, EU], \(fields)}
+              ch: {jurisdictions: [\(fields.contains("paris") ? "CH, EU" : "CH")], \(fields)}
             """
         return try FederationTopology.parse(text, source: "rules")
     }

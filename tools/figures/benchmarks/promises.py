@@ -82,7 +82,8 @@ _TWO_REGIONS: Cells = {
         Statement("With a link that fails: write gap {writesBack}.", "two-regions-apart two-regions-flapping"),
         Statement("In rolling restarts: write gap {writesBack}.", "two-regions-rolling-restart"),
         Statement(
-            "The other rows held without a violation.", "two-regions-unchanged two-regions-witness-* two-regions-outdated"
+            "The other rows held without a violation.",
+            "two-regions-unchanged two-regions-witness-* two-regions-outdated",
         ),
     ]
 }

@@ -98,8 +98,10 @@ extension FailoverClient {
         var request = Claviger_V1_DrainNodeRequest()
         request.node = node
         request.idempotencyKey = Data(Self.newIdempotencyKey())
+        // A voter of two regions may wait until the other region could go on alone.
         return try await send(
-            FederationMethod.drainNode, request, route: .node(node), mayHedge: false, timeout: timeout)
+            FederationMethod.drainNode, request, route: .node(node), mayHedge: false, timeout: timeout,
+            extraTime: .seconds(16))
     }
 
     /// Asks a node that has a diverged replica to fence itself. It can then rejoin with its stores.

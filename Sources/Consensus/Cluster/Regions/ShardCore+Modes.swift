@@ -46,7 +46,8 @@ extension ShardCore {
         let isDue = group.modeTimer.isTimeToReturn(
             shared: answers == .won ? group.core.acknowledged(in: .both) : nil, committed: group.core.commitIndex,
             at: now, timeout: configuration.electionTimeout)
-        guard isDue, group.core.leadTransferee == .none,
+        // After a conversion, the mode makes no difference to the quorum.
+        guard isDue || !group.core.membership.hasRegions, group.core.leadTransferee == .none,
             stand(for: Candidacy(.both, term: group.core.term.next), in: group)
         else { return false }
         group.modeTimer.noteReturn(at: now)

@@ -36,12 +36,8 @@ extension ShardCore {
         case .transferLeadership(let id, let target, let completion):
             let error = transfer(id, to: target)
             effects.completions.append { completion(error) }
-        case .goAlone(let id, let grant, let completion):
-            let hasStood = goAlone(id, by: grant)
-            effects.completions.append { completion(hasStood) }
-        case .standAgain(let id, let term, let completion):
-            let hasStood = standAgain(id, in: term)
-            effects.completions.append { completion(hasStood) }
+        case .goAlone(let id, let grant, let completion): tell(completion, goAlone(id, by: grant))
+        case .standAgain(let id, let term, let completion): tell(completion, standAgain(id, in: term))
         case .snapshotSent(let id, let replica, let succeeded):
             guard let group = group(id) else { return }
             group.sendingSnapshots.removeAll { $0 == replica }
@@ -65,6 +61,10 @@ extension ShardCore {
         case .diverge(let id, let term): if let group = group(id) { diverge(group, fromLeaderOf: term) }
         case .inspect(let body): body(store)
         }
+    }
+
+    private func tell(_ completion: @escaping @Sendable (Bool) -> Void, _ hasStood: Bool) {
+        effects.completions.append { completion(hasStood) }
     }
 
     private func serving(_ id: GroupID, _ completion: @escaping ReadCompletion) -> ShardGroup? {

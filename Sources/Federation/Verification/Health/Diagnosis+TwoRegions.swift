@@ -40,8 +40,8 @@ extension Diagnosis {
         case .alone(let region):
             let advice =
                 group.hasMajority
-                ? "bring the other region back, or replace it with 'claviger topology apply'; until then, "
-                    + "keep \(region) running, and make backups"
+                ? "bring the other region or the link to it back, or replace it with 'claviger topology apply'; "
+                    + "until then, keep \(region) running, and make backups"
                 : "bring \(region) back, because the other region lacks its writes. Only if \(region) is permanently "
                     + "lost, run 'claviger recover'"
             add(.warning, .regions, group.name, witness.text, advice: advice)

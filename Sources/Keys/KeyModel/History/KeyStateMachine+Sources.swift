@@ -33,7 +33,7 @@ extension KeyStateMachine {
             try change(&table) { record in
                 guard record.restoration?.awaitsSources == true else { return }
                 record.restoration?.awaitsSources = false
-                if opens { record.restoration = nil }
+                if opens { record.proceed(to: nil) }
             }
         case .giveWay(let name, _): try giveWay(to: name, attempt: gate.index, in: &table)
         case .beginMerge(let name, _):

@@ -51,6 +51,15 @@ extension DirectoryStateMachine {
         }
     }
 
+    /// Of two operators at once, one may assign the voters of two regions before the other stores that rule.
+    static func divideGroups<Table: DirectoryTable>(under rule: Placement, in table: inout Table) {
+        guard rule.hasTwoRegions else { return }
+        for var group in table.groups() where group.placement == rule.name && !group.hasTwoRegions {
+            group.regions = (try? regions(of: group.replicas, under: rule, in: &table)) ?? []
+            if group.hasTwoRegions { table.put(group) }
+        }
+    }
+
     /// The two regions of these voters under a rule that asks for two, and none under any other rule.
     static func regions<Table: DirectoryTable>(
         of voters: [UInt64], under rule: Placement, in table: inout Table

@@ -21,6 +21,8 @@ extension KeyStateMachine {
         guard body.addsMaterial || body.activatesVersion, let record = table.placement(), record.refusesNewKeys,
             let region = record.mode.aloneIn
         else { return }
+        // Applications that create their key at each start must still learn that it exists.
+        if let name = body.createdKey, table.key(named: name) != nil { return }
         throw Refusal(.noNewKeysWhileAlone, .placement(record.placement.name), .name(region))
     }
 
@@ -46,6 +48,14 @@ extension KeyCommand.Body {
         case .transit(let command): command.addsMaterial
         case .secret(let command): if case .update(let update) = command.change { update.version != nil } else { false }
         default: false
+        }
+    }
+
+    fileprivate var createdKey: KeyName? {
+        switch self {
+        case .createKey(let creation): creation.name
+        case .transit(let command): if case .create(let creation) = command.step { creation.name } else { nil }
+        default: nil
         }
     }
 

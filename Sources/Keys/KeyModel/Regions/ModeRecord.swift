@@ -25,6 +25,9 @@ package struct ModeRecord: Hashable, Sendable {
     /// Nil until a leader of both regions has named a witness.
     package var lineage: WitnessLineage?
     package var unshared = UnsharedWrites()
+    /// Whether a recovery has given up a region that may have worked alone. No source proves that it has all of that
+    /// region's revocations, so only an operator opens the placement, whichever rows it has by then.
+    package var mayLackRevocations = false
 
     package init() {}
 

@@ -64,6 +64,8 @@ package struct Restoration: Hashable, Sendable {
     package struct Opening: Hashable, Sendable {
         package var redoes: Bool
         package var holds: Bool
+        /// Set by a recovery that gives up a region which may have worked alone.
+        package var mayLackRevocations = false
 
         package init(redoes: Bool = false, holds: Bool = false) {
             self.redoes = redoes

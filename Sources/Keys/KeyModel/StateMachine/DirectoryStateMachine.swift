@@ -199,6 +199,7 @@ package enum DirectoryStateMachine {
         guard !isFull else { throw Refusal(.placementVersionExhausted) }
         next.version = version
         table.put(next)
+        divideGroups(under: next, in: &table)
         return .placement(next)
     }
 }

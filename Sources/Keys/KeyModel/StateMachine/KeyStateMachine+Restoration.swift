@@ -28,7 +28,7 @@ extension KeyStateMachine {
             try change(&table) { record in
                 record.restoring = ""
                 record.restoration?.holds = opening.holds
-                record.enter(opening.firstStage)
+                record.proceed(to: opening.firstStage)
             }
             noteGoingBack(at: now, in: &table)
             replaceEpochAndTenantKeys(in: &table)
@@ -38,8 +38,12 @@ extension KeyStateMachine {
             addFormerHolders(lost, in: &table)
         case .redo(let changes, _):
             for change in changes { try redo(change, index: gate.index, now: now, in: &table) }
-        case .finishRedo: try change(&table) { $0.enter($0.restoration?.holds == true ? .held : nil) }
-        case .open: try change(&table) { $0.enter(nil) }
+        case .finishRedo: try change(&table) { $0.proceed(to: $0.restoration?.holds == true ? .held : nil) }
+        case .open:
+            try change(&table) { record in
+                record.mode.mayLackRevocations = false
+                record.proceed(to: nil)
+            }
         case .abandon(_, let replacement): try abandon(for: replacement?.backup ?? "", attempt: gate.index, in: &table)
         case .discard: try discard(&table)
         case .beginPartial(var partial):
@@ -127,7 +131,9 @@ extension KeyStateMachine {
             noteRecoveryOfPartners(now: min(table.clock(), Milliseconds.latest), in: &table)
         }
         // The founder of a new history is in no mode, and its rows name a witness only when they have regions again.
-        if origin.isRecovery, present.mode != ModeRecord() { try change(&table) { $0.mode = ModeRecord() } }
+        var mode = origin.isRecovery && origin != present.restoration?.origin ? ModeRecord() : present.mode
+        mode.mayLackRevocations = present.mode.mayLackRevocations || opening.mayLackRevocations
+        if mode != present.mode { try change(&table) { $0.mode = mode } }
         guard let stage = opening.firstStage, present.restoreRefusal == nil else { return }
         var restoration = present.restoration ?? Restoration(stage, origin: origin, attempt: attempt)
         if present.restoration == nil {
@@ -234,9 +240,9 @@ extension KeyStateMachine {
 }
 
 extension PlacementRecord {
-    /// Nil opens the placement.
-    fileprivate mutating func enter(_ stage: Restoration.Stage?) {
-        guard let stage else {
+    /// Nil opens the placement, unless it has to wait for an operator.
+    mutating func proceed(to stage: Restoration.Stage?) {
+        guard let stage = stage ?? (mode.mayLackRevocations ? .held : nil) else {
             restoration = nil
             return
         }

@@ -96,6 +96,7 @@ extension ModeRecord: StoredRow {
         since = proto.since
         if proto.hasLineage { lineage = WitnessLineage(proto.lineage) }
         unshared = UnsharedWrites(runs: proto.unshared.map { .init(lastIndex: $0.lastIndex, count: $0.count) })
+        mayLackRevocations = proto.mayLackRevocations
     }
 
     package var proto: ProtoModeRow {
@@ -103,6 +104,7 @@ extension ModeRecord: StoredRow {
         row.aloneIn = aloneIn ?? ""
         row.term = term
         row.since = since
+        row.mayLackRevocations = mayLackRevocations
         if let lineage { row.lineage = lineage.proto }
         row.unshared = unshared.runs.map { run in
             .with {

@@ -175,7 +175,10 @@ extension RestoreStep {
         case 1: self = .begin(Restoration.Origin(row.origin), generation: row.generation, after: row.attempt, opening)
         case 2: self = .load(try row.items.map(BackupItem.init(_:)), attempt: row.attempt)
         case 3: self = .finish(opening, attempt: row.attempt)
-        case 4: self = .close(Restoration.Origin(row.origin), opening, lost: try row.lost.map(Wipe.init(_:)))
+        case 4:
+            var closing = opening
+            closing.mayLackRevocations = row.mayLackRevocations
+            self = .close(Restoration.Origin(row.origin), closing, lost: try row.lost.map(Wipe.init(_:)))
         case 5: self = .redo(try row.changes.map(RepeatedChange.init(_:)), attempt: row.attempt)
         case 6: self = .finishRedo(attempt: row.attempt)
         case 7: self = .open(attempt: row.attempt)
@@ -213,6 +216,7 @@ extension RestoreStep {
             row.origin = origin.proto
             row.redoes = opening.redoes
             row.holds = opening.holds
+            row.mayLackRevocations = opening.mayLackRevocations
         case .redo(let changes, let attempt):
             row.changes = changes.map(\.proto)
             row.attempt = attempt

@@ -215,6 +215,8 @@ package nonisolated struct ProtoModeRow: Sendable {
 
   package var unshared: [ProtoModeRow.Run] = []
 
+  package var mayLackRevocations: Bool = false
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package nonisolated struct Run: Sendable {
@@ -3307,6 +3309,12 @@ package nonisolated struct ProtoRestoreStepRow: @unchecked Sendable {
     set {_uniqueStorage()._lost = newValue}
   }
 
+  /// from feature level 6 on
+  package var mayLackRevocations: Bool {
+    get {_storage._mayLackRevocations}
+    set {_uniqueStorage()._mayLackRevocations = newValue}
+  }
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -4713,7 +4721,7 @@ nonisolated extension ProtoWitnessLineageRow: SwiftProtobuf.Message, SwiftProtob
 
 nonisolated extension ProtoModeRow: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".ModeRow"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}alone_in\0\u{1}term\0\u{1}since\0\u{1}lineage\0\u{1}unshared\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}alone_in\0\u{1}term\0\u{1}since\0\u{1}lineage\0\u{1}unshared\0\u{3}may_lack_revocations\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -4726,6 +4734,7 @@ nonisolated extension ProtoModeRow: SwiftProtobuf.Message, SwiftProtobuf._Messag
       case 3: try { try decoder.decodeSingularInt64Field(value: &self.since) }()
       case 4: try { try decoder.decodeSingularMessageField(value: &self._lineage) }()
       case 5: try { try decoder.decodeRepeatedMessageField(value: &self.unshared) }()
+      case 6: try { try decoder.decodeSingularBoolField(value: &self.mayLackRevocations) }()
       default: break
       }
     }
@@ -4751,6 +4760,9 @@ nonisolated extension ProtoModeRow: SwiftProtobuf.Message, SwiftProtobuf._Messag
     if !self.unshared.isEmpty {
       try visitor.visitRepeatedMessageField(value: self.unshared, fieldNumber: 5)
     }
+    if self.mayLackRevocations != false {
+      try visitor.visitSingularBoolField(value: self.mayLackRevocations, fieldNumber: 6)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -4760,6 +4772,7 @@ nonisolated extension ProtoModeRow: SwiftProtobuf.Message, SwiftProtobuf._Messag
     if lhs.since != rhs.since {return false}
     if lhs._lineage != rhs._lineage {return false}
     if lhs.unshared != rhs.unshared {return false}
+    if lhs.mayLackRevocations != rhs.mayLackRevocations {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -9777,7 +9790,7 @@ nonisolated extension ProtoRepeatedChangeRow: SwiftProtobuf.Message, SwiftProtob
 
 nonisolated extension ProtoRestoreStepRow: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".RestoreStepRow"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}kind\0\u{1}attempt\0\u{1}origin\0\u{1}generation\0\u{1}items\0\u{1}redoes\0\u{1}holds\0\u{1}changes\0\u{1}replacement\0\u{1}partial\0\u{1}key\0\u{1}grants\0\u{1}backup\0\u{1}resources\0\u{1}lost\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}kind\0\u{1}attempt\0\u{1}origin\0\u{1}generation\0\u{1}items\0\u{1}redoes\0\u{1}holds\0\u{1}changes\0\u{1}replacement\0\u{1}partial\0\u{1}key\0\u{1}grants\0\u{1}backup\0\u{1}resources\0\u{1}lost\0\u{3}may_lack_revocations\0")
 
   fileprivate class _StorageClass {
     var _kind: UInt32 = 0
@@ -9795,6 +9808,7 @@ nonisolated extension ProtoRestoreStepRow: SwiftProtobuf.Message, SwiftProtobuf.
     var _backup: String = String()
     var _resources: [ProtoResourceChangeRow] = []
     var _lost: [ProtoWipeRow] = []
+    var _mayLackRevocations: Bool = false
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -9820,6 +9834,7 @@ nonisolated extension ProtoRestoreStepRow: SwiftProtobuf.Message, SwiftProtobuf.
       _backup = source._backup
       _resources = source._resources
       _lost = source._lost
+      _mayLackRevocations = source._mayLackRevocations
     }
   }
 
@@ -9853,6 +9868,7 @@ nonisolated extension ProtoRestoreStepRow: SwiftProtobuf.Message, SwiftProtobuf.
         case 13: try { try decoder.decodeSingularStringField(value: &_storage._backup) }()
         case 14: try { try decoder.decodeRepeatedMessageField(value: &_storage._resources) }()
         case 15: try { try decoder.decodeRepeatedMessageField(value: &_storage._lost) }()
+        case 16: try { try decoder.decodeSingularBoolField(value: &_storage._mayLackRevocations) }()
         default: break
         }
       }
@@ -9910,6 +9926,9 @@ nonisolated extension ProtoRestoreStepRow: SwiftProtobuf.Message, SwiftProtobuf.
       if !_storage._lost.isEmpty {
         try visitor.visitRepeatedMessageField(value: _storage._lost, fieldNumber: 15)
       }
+      if _storage._mayLackRevocations != false {
+        try visitor.visitSingularBoolField(value: _storage._mayLackRevocations, fieldNumber: 16)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -9934,6 +9953,7 @@ nonisolated extension ProtoRestoreStepRow: SwiftProtobuf.Message, SwiftProtobuf.
         if _storage._backup != rhs_storage._backup {return false}
         if _storage._resources != rhs_storage._resources {return false}
         if _storage._lost != rhs_storage._lost {return false}
+        if _storage._mayLackRevocations != rhs_storage._mayLackRevocations {return false}
         return true
       }
       if !storagesAreEqual {return false}

@@ -65,7 +65,8 @@ package struct RecoveredHistory: Sendable {
             let origin = Restoration.Origin(
                 backup: "", group: plan.group, position: plan.best.log.position, time: plan.confirmedAt)
             var opening = request.opening
-            if plan.mustHold { opening.holds = true }
+            opening.holds = opening.holds || plan.mustHold
+            opening.mayLackRevocations = plan.mustHold
             let close = RestoreStep.close(origin, opening, lost: unknownDisks)
             start.command = KeyCommandCodec.encode(KeyCommand(.backup(.restoration(close)), header: header))
         }

@@ -101,7 +101,14 @@ package struct RecoveryPlan: Sendable {
             }
             guard !hit.isEmpty, !isRecovered else { continue }
             let names = hit.joined(separator: ", ")
-            let electorate = state.electorate(of: other.replicas.map { ReplicaID($0) }, in: other.id)
+            var electorate = state.electorate(of: other.replicas.map { ReplicaID($0) }, in: other.id)
+            // A recovered directory grants nothing at first, and may have missed a grant.
+            electorate.hasWitness = group != GroupClaim.directory
+            for region in other.regions where !electorate.hasWitness && !left.contains(where: { $0.region == region }) {
+                warnings.append(
+                    "region \(region) may have worked alone in placement \(other.placement), and no survivor would "
+                        + "have those writes: bring it back if you can")
+            }
             guard !electorate.canGoOn(with: { voter in left.contains { $0.number == voter.node } }) else {
                 warnings.append("placement \(other.placement) loses the replicas of \(names) too")
                 continue

@@ -85,8 +85,10 @@ package enum LeaderStep: Hashable, Sendable {
         }
         // Every node of the directory, so every holder, was asked before the directory's level rose.
         if let level = state.cluster?.featureLevel, view.featureLevel < level { return .raiseFeatureLevel(level) }
-        // The rule of two regions protects epochs and new keys for as long as one of them can go alone.
-        let keepsRule = status.membership.hasRegions && record.placement.hasTwoRegions && !placement.hasTwoRegions
+        // The rule of two regions protects epochs and new keys for as long as one of them is alone, or can be.
+        let keepsRule =
+            (status.membership.hasRegions || record.isAlone) && record.placement.hasTwoRegions
+            && !placement.hasTwoRegions
         if record.placement.version < placement.version, !keepsRule {
             return .updatePlacement(placement, regions: state.regions)
         }

@@ -104,7 +104,8 @@ struct PlacementRow: Encodable {
         preferredRegion = placement.preferredRegion.unlessEmpty
         group = placement.group
         maximumStalenessMilliseconds = placement.maximumStalenessMilliseconds
-        twoRegions = TwoRegionsRow(placement)
+        let directory = survey.federation.groups.first { $0.placement.isEmpty }
+        twoRegions = TwoRegionsRow(placement, directoryAge: directory?.freshnessMilliseconds ?? .max)
     }
 
     static let columns: [Column<PlacementRow>] = [
@@ -162,15 +163,18 @@ struct TwoRegionsRow: Encodable {
     /// The mode in words.
     let state: String
 
-    init?(_ placement: Claviger_V1_Placement) {
+    /// `directoryAge` is the time since a quorum has confirmed the record, in milliseconds.
+    init?(_ placement: Claviger_V1_Placement, directoryAge: UInt64) {
         guard let witness = placement.witness else { return nil }
         let described = placement.twoRegions
+        // This is at least five election timeouts, and so outlasts an election.
+        let isConfirmed = directoryAge <= placement.maximumStalenessMilliseconds / 3
         regions = described.regions
-        eitherMayGoOn = described.eitherMayGoOn
+        eitherMayGoOn = described.eitherMayGoOn && isConfirmed
         aloneIn = described.aloneIn.unlessEmpty
         since = Timestamp.text(described.since)
         newKeysWhileAlone = described.newKeysWhileAlone
-        state = witness.text
+        state = isConfirmed ? witness.text : "the directory has no majority; its last record was '\(witness.text)'"
     }
 
     /// Further lines for one placement.

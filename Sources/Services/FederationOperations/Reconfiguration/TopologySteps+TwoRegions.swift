@@ -36,8 +36,11 @@ extension TopologySteps {
         }
         let text = "placement \(wanted.name): record that both regions have every write"
         let isNew = Set(nodes) != Set(group?.nodes ?? []) || group?.isSettled == false
-        let isExpected = group?.witness.mode == .noFailover && !nodes.contains(where: seen.unreachable.contains)
-        if isNew || isExpected { add(.finish, text) } else { unawaitedSteps.append(text) }
+        if isNew || !nodes.contains(where: seen.unreachable.contains) {
+            add(.finish, text)
+        } else {
+            unawaitedSteps.append(text)
+        }
     }
 
     /// Whether every placement in two regions would still have its witness with these voters.

@@ -85,6 +85,7 @@ package struct RecoveryReport: Encodable {
         var parts: [String] = []
         if !lost.isEmpty {
             parts.append("lost writes that no source at hand has:\n" + LostChange.briefTable(lost.map(\.change)))
+            parts.append("wipe no disk that may have them: a node that is started with '--salvage OLD' reads it")
         }
         parts += caveats
         let end = done.isEmpty ? "nothing to recover" : "recovered: make a backup, and run 'claviger doctor'"
@@ -103,7 +104,17 @@ extension DisasterPlan {
             stepsText, Self.section("under way:", waits.map { "- \($0.text)" }),
             Self.section("waiting for you; then run the command again:", needs.map { "- \($0.text)" }),
         ]
-        return sections.filter { !$0.isEmpty }.joined(separator: "\n")
+        return (sections + shortcuts).filter { !$0.isEmpty }.joined(separator: "\n")
+    }
+
+    /// How to serve without the nodes that a restore waits for.
+    private var shortcuts: [String] {
+        guard needs.contains(where: { if case .startNode = $0 { true } else { false } }) else { return [] }
+        return entries.compactMap { entry in
+            guard case .restore(let name, _, replaces: true) = entry.step, !entry.isReady else { return nil }
+            return "the restore of \(name) waits for all of its holders: to go on without them, and merge the backup "
+                + "instead, add '\(name) --from serving' to the command"
+        }
     }
 
     private static func section(_ heading: String, _ lines: [String]) -> String {

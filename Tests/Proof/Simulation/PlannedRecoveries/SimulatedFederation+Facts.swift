@@ -52,7 +52,9 @@ extension SimulatedFederation {
         let latest = (running.isEmpty ? hosts : running).max { $0.lastPosition(of: group) < $1.lastPosition(of: group) }
         for voter in latest?.core?.status(of: group)?.membership.voters ?? [] {
             let machine = node(SimulatedNode.number(of: voter))
-            facts.voters.append(machine.replica == voter ? machine.name : voter.label)
+            let name = machine.replica == voter ? machine.name : voter.label
+            facts.voters.append(name)
+            facts.regions[name] = machine.region
             if running.contains(where: { $0.replica == voter }), isFresh(group, at: machine) {
                 facts.working.append(machine.name)
             }
@@ -65,7 +67,6 @@ extension SimulatedFederation {
         var facts = DisasterFacts.Placement(row.placement.rawValue)
         facts.group = replicas(of: group)
         facts.group.mode = row.regionMode
-        facts.group.regions = Dictionary(uniqueKeysWithValues: nodes.map { ($0.name, $0.region) })
         if loneRegion(of: group) != nil { facts.group.loneLeader = leader(of: group)?.name }
         facts.holders = row.nodes.compactMap { state.node($0)?.name }
         facts.isAssigned = true

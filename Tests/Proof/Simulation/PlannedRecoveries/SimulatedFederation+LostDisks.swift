@@ -52,7 +52,7 @@ extension SimulatedFederation {
 
     /// The lost side has led these groups so far. Its epoch keys now leave the disks that its rows name.
     private func stopFollowingLostGroups() {
-        for group in disaster.toRecover where checker.groups[group]?.start == nil {
+        for group in disaster.toRecover where checker.groups[group]?.start == nil && !hasWholeRegion(group) {
             checker.groups[group]?.wraps.isFollowed = false
         }
     }

@@ -187,7 +187,8 @@ extension SimulatedFederation {
 
     private func give(_ need: PlanNeed) {
         switch need {
-        case .startNode(let name, _): if let node = node(named: name) { startLostNode(node) }
+        case .startNode(let name, _), .startNonVoter(let name):
+            if let node = node(named: name) { startLostNode(node) }
         case .base(let name, let sources):
             order(in: name) { $0.base = random.draw(below: 2) == 0 ? .serving : .source(sources[0]) }
         case .leftover(let name, let source), .naming(let name, let source): order(in: name) { $0.merged = [source] }

@@ -103,7 +103,8 @@ extension SimulatedFederation {
         {
             isNew = update.version != nil
         }
-        guard isNew else { return }
+        // A repeated request gets its first answer, and brings nothing.
+        guard isNew, plan.newKeysWhileAlone || known.firstIndexes[entry.payload] == index else { return }
         events.note(.createdWhileAlone)
         checker.require(
             plan.newKeysWhileAlone, "I112", "entry \(index.rawValue) brings material while a region is alone")

@@ -46,6 +46,15 @@ extension SimulatedFederation {
             && (loneRegion(of: group) != nil || !hasLostVoters(group))
     }
 
+    /// Whether a region that the disaster has spared must have everything of the group.
+    func hasWholeRegion(_ group: GroupID) -> Bool {
+        guard let mode = witness(of: group)?.mode, let members = checker.groups[group]?.membership.value else {
+            return false
+        }
+        return goesOnWithoutRecovery(group)
+            || members.regions.contains { mode.admits($0.name) && !$0.voters.contains(where: isLost) }
+    }
+
     func hasLostVoters(_ group: GroupID) -> Bool {
         checker.groups[group]?.membership.value.allVoters.contains(where: isLost) ?? false
     }

@@ -78,6 +78,15 @@ struct RegionAloneTests {
         #expect(unshared(in: group) == 0)
     }
 
+    @Test func `a caller who creates a key that exists is told so, also while new keys are refused`() {
+        var group = alone(newKeysWhileAlone: false)
+        group.goBack()
+        _ = group.apply(Self.newKey(1))
+        group.goAlone()
+        let reason = group.reason(against: Self.newKey(1))
+        #expect(reason == .keyExists)
+    }
+
     @Test func `the settings and the deletion of a secret or a key bring no material`() {
         let bodies = [Self.secretUpdate(hasVersion: false), Self.secret(.delete(nil)), Self.transit(.delete(wait: 1))]
         for body in bodies { #expect(!body.addsMaterial, "\(body)") }

@@ -107,6 +107,13 @@ struct WitnessTests {
         ])
     }
 
+    @Test mutating func `a group gets its regions also if its voters are assigned before the rule is stored`() {
+        site.play([(.putPlacement(Site.rule(replicas: 3, in: [])), nil), (Site.move(to: 4, 5), nil)])
+        #expect(site.group?.regions == [])
+        site.play([(.putPlacement(Site.rule()), nil)])
+        #expect(site.group?.regions == ["a", "b"])
+    }
+
     // MARK: Recoveries
 
     @Test(arguments: [false, true])
@@ -144,7 +151,7 @@ struct WitnessTests {
         #expect(adopted?.regionMode == RegionMode.noFailover)
     }
 
-    @Test mutating func `a founder begins above every granted term, and only a log that names its claim counts`() throws {
+    @Test mutating func `a founder begins above every granted term, and logs must name its claim`() throws {
         let granted = 3 * Term.historyGap
         let recovery = Self.claim(by: 2, lost: [1])
         site.play([(Site.both(3), nil), (Site.alone(1, term: granted), nil), (recovery, nil)])

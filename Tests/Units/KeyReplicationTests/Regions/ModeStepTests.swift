@@ -75,7 +75,7 @@ struct ModeStepTests {
         Row("the sole voter after a recovery", nil) { $0.status.membership = Scene.members(1) },
         Row("a group that has given its regions up", nil) { $0.group.regions = [] },
         Row("a history that a recovery has abandoned", nil) { scene in
-            scene.group.previous = Scene.replicas(3)
+            scene.group.replicas = Scene.replicas(1, 3)
             scene.group.founder = DirectoryGroup.Founder(replica: ReplicaID(node: 3).rawValue, term: 9)
         },
         Row("a claim that has come to nothing", .begin(.both(term: 4, claimed))) { scene in

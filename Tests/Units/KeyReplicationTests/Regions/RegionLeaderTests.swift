@@ -27,7 +27,8 @@ struct RegionLeaderTests {
 
     @Test func `the rows keep the rule of two regions for as long as one of them can go alone`() throws {
         var scene = try RegionScene()
-        let view = try RegionScene.rows().replica.view
+        let rows = try RegionScene.rows()
+        let view = rows.replica.view
         let ordinary = Placement(name: Scene.name, version: 2, allowedJurisdictions: ["EU"])
         scene.state.placements = [ordinary]
         scene.group = DirectoryGroup(id: 2, placement: Scene.name, replicas: Scene.replicas(1, 2, 3), version: 2)
@@ -38,6 +39,9 @@ struct RegionLeaderTests {
         let assignment = ReplicaAssignment(version: 2, replicas: Scene.replicas(1, 2, 3))
         #expect(during == LeaderStep.propose(.assignReplicas(assignment, regions: scene.state.regions)))
         #expect(after == LeaderStep.propose(.updatePlacement(ordinary, regions: scene.state.regions)))
+
+        try rows.apply(.beginMode(.alone(region: RegionScene.own, term: 1)))
+        #expect(LeaderStep(for: scene.group, in: scene.state, view: view, status: scene.status) == during)
     }
 
     @Test func `no epoch begins while one region is alone`() throws {

@@ -84,6 +84,31 @@ struct RegionRecoveryTests {
         guard case .goOnAlone(let start)? = actions.last,
             case .backup(.restoration(.close(_, let opening, _))) = try KeyCommandCodec.decode(start.command).body
         else { throw KMSError(.internalError, "\(actions)") }
-        return opening.holds
+        return opening.holds && opening.mayLackRevocations
+    }
+
+    @Test(arguments: [false, true])
+    func `the hold outlasts a backup that replaces the survivor, until an operator ends it`(redoes: Bool) throws {
+        let group = try RestoreFixture(level: FeatureLevel.twoRegions)
+        var opening = Restoration.Opening(holds: true)
+        opening.mayLackRevocations = true
+        let backup = Restoration.Replacement(backup: "x", position: RestoreFixture.origin("x").position)
+        try group.take(.close(RestoreFixture.origin(""), opening))
+        try group.take(.abandon(attempt: group.attempt, replacement: backup))
+
+        try group.restore([.key(RestoreFixture.key())], then: .init(redoes: redoes))
+        if redoes { try group.decide(.awaitSources(attempt: group.attempt), .conclude(attempt: group.attempt)) }
+        #expect(group.stage == .held)
+
+        try group.take(.open(attempt: group.attempt))
+        #expect(group.stage == nil && group.view.placement?.mode == ModeRecord())
+    }
+
+    @Test func `a held recovery that is closed again for a redo keeps its mode`() throws {
+        let group = try RestoreFixture(level: FeatureLevel.twoRegions)
+        try group.take(.close(RestoreFixture.origin(""), .init(holds: true)))
+        try group.accept([.beginMode(.both(term: 1, RegionScene.lineage))])
+        try group.take(.close(RestoreFixture.origin(""), .init(redoes: true, holds: true)))
+        #expect(group.view.placement?.mode.lineage == RegionScene.lineage)
     }
 }

@@ -1,4 +1,4 @@
-extension WitnessModel {
+extension ModeModel {
     /// What a search came to.
     package struct Result: Sendable {
         package var states: Int

@@ -4,7 +4,7 @@ import Raft
 ///
 /// There is no time. Any replica may ask or stand at any moment, and any message may arrive at any later one, which
 /// covers all timeouts, crashes and cuts. Records and quorums are those of the product.
-package struct WitnessModel: Sendable {
+package struct ModeModel: Sendable {
     /// How much may happen.
     package struct Size: Hashable, Sendable, CustomStringConvertible {
         /// The voters of each region.

@@ -18,7 +18,7 @@ struct ModelViolation: Error {
     var text: String
 }
 
-extension WitnessModel {
+extension ModeModel {
     /// The first replica leads both regions in the first term, and the directory knows that.
     var start: ModelState {
         let log = ModelLog().appending(.opening, inTerm: 1)

@@ -3,7 +3,7 @@ import Raft
 import Sovereignty
 
 /// What must hold in every state. Two leaders and a lost entry are noticed by the steps that bring them about.
-extension WitnessModel {
+extension ModeModel {
     /// A leader whose quorum has not left its term confirms reads, so it must have all that is committed.
     func checkReads(in state: ModelState) throws(ModelViolation) {
         for reign in state.reigns where reign.commit > 0 && !reign.log.starts(with: state.committed) {
