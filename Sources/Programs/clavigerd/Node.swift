@@ -84,10 +84,7 @@ final class Node: Sendable {
         controllers = NodeControllers(settings, on: resources, core: core, rotations: keys.rotations, logger: logger)
         isolation = Self.isolation(of: cluster, firing: readinessTrigger, logger: logger)
         runner = CallRunner(core: core, fence: fence, isolation: isolation, metrics: metrics)
-        federation = FederationService(
-            core: core, controller: controllers.directory, network: network, hints: controllers.hints,
-            startDrain: { [runner] in Self.startDrain(of: runner) }, isDraining: { [runner] in runner.isDraining },
-            isolation: isolation)
+        federation = Self.federation(core: core, controllers, network: network, runner: runner, isolation: isolation)
         backups = NodeBackups(settings, on: resources, federation: federation, remnants: controllers.remnants)
         auditing = try NodeAudit(settings, on: resources, core: core, metrics: metrics, logger: logger)
         compliance = try NodeCompliance(
@@ -130,6 +127,15 @@ final class Node: Sendable {
         reporter.attach(self)
         registerMetrics()
         warnOfFewDescriptors()
+    }
+
+    private static func federation(
+        core: NodeCore, _ controllers: NodeControllers, network: TLSPeerNetwork, runner: CallRunner,
+        isolation: NodeIsolation
+    ) -> FederationService {
+        FederationService(
+            core: core, controller: controllers.directory, network: network, hints: controllers.hints,
+            startDrain: { startDrain(of: runner) }, isDraining: { runner.isDraining }, isolation: isolation)
     }
 
     private static func startDrain(of runner: CallRunner) {

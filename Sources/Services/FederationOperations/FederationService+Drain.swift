@@ -20,7 +20,7 @@ extension FederationService {
                     reason: .wouldLoseQuorum,
                     "placement \(group.placement) would stop without node \(core.node), because its other region "
                         + "could not go on alone: retry when no other node is being drained, and "
-                        + "`claviger doctor --without \(core.node)` no longer objects")
+                        + "`claviger doctor` warns neither of the placement nor of the directory")
             }
         }
     }

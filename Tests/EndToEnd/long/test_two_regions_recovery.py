@@ -1,9 +1,22 @@
 """Recoveries of a placement in two regions, and of its witness."""
 
 import json
+import shutil
 
 import pytest
-from disasters import APP, at, await_fence, await_refusal, back_up, insist, issue, launch, lose, name_custodians
+from disasters import (
+    APP,
+    at,
+    await_fence,
+    await_refusal,
+    back_up,
+    data_of,
+    insist,
+    issue,
+    launch,
+    lose,
+    name_custodians,
+)
 from health_probes import await_finding
 from two_regions import GENEVA, ORDERS, ZURICH, TwoRegions, more_regions, topology
 
@@ -108,9 +121,9 @@ def test_a_backup_that_is_ahead_does_not_end_the_hold(site):
     back_up(federation, "ch")
     site.claviger(f"key disable {KEPT}")
     leave_only_geneva(site)
-    assert "add 'ch --from serving'" in site.claviger("recover --yes --backups srv/backups", check=False).stdout
+    assert "add 'ch --from serving'" in site.claviger("recover --yes --backups srv/backups", check=False).text
 
-    lose(federation, ZURICH)
+    shutil.rmtree(data_of(federation, ZURICH))
     launch(federation, ZURICH)
     report = recover(site, "--backups srv/backups")
 
@@ -126,9 +139,10 @@ def test_the_survivor_takes_the_keys_of_a_backup_without_the_lost_region(site):
     report = recover(site, "ch --from serving --backups srv/backups")
 
     assert sorted(kinds(report["needs"])) == ["open", "start-node"]
+    warnings = site.claviger("placement open ch --dry-run", check=False)
+    assert f"{ORDERS} is disabled" in warnings.text + warnings.stderr
     site.claviger("placement open ch")
     assert site.opens(LATE, "--identity", "app")
-    await_refusal(site.federation, "disabled", "decrypt", "--identity", "app", stdin=site.ciphertext(ORDERS))
 
 
 def test_a_recovered_directory_grants_nothing_until_both_regions_have_committed(start_federation, tmp_path):

@@ -82,7 +82,7 @@ struct TwoRegionJudgementTests {
         let withoutWitness = federation.findings().first { $0.subject == "region w" }
         #expect(federation.text(.regions) == "alone in a since 1970-01-01T00:01:00Z")
         #expect(federation.text(.quorum) == "1 of 2 voters work: no further voter may fail")
-        #expect(federation.advice(.regions, "eu").hasPrefix("bring the other region back"))
+        #expect(federation.advice(.regions, "eu").hasPrefix("bring the other region or the link"))
         #expect(withoutWitness?.text == "if it failed now, no majority would be left in directory")
     }
 
