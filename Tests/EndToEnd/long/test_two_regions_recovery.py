@@ -46,9 +46,13 @@ def kinds(rows: list[dict]) -> list[str]:
 
 
 def leave_only_geneva(site: TwoRegions) -> None:
-    """Waits until the directory works again, so that only the placement is recovered."""
     site.federation.kill(ZURICH)
     launch(site.federation, GENEVA)
+    await_own_recovery(site)
+
+
+def await_own_recovery(site: TwoRegions) -> None:
+    """Waits until the directory works again, so that only the placement is recovered."""
 
     def needs_only_its_own_recovery() -> bool:
         plan = site.claviger("recover --dry-run --output json", check=False).stdout
@@ -143,6 +147,43 @@ def test_the_survivor_takes_the_keys_of_a_backup_without_the_lost_region(site):
     assert f"{ORDERS} is disabled" in warnings.text + warnings.stderr
     site.claviger("placement open ch")
     assert site.opens(LATE, "--identity", "app")
+
+
+def test_a_survivor_of_the_region_that_was_alone_is_held_too(start_federation, tmp_path):
+    site = TwoRegions(start_federation, tmp_path, topology(replicas=6))
+    federation = site.federation
+    issue(federation, APP, "app")
+    federation.allow(placement="ch", tenant="acme", actions=["use"], principal=APP)
+    site.lose("geneva")
+    federation.kill("zurich-3")
+    site.claviger(f"key disable {ORDERS} --timeout 60")
+    federation.kill(ZURICH, "zurich-2")
+    launch(federation, "zurich-3", *site.nodes("geneva"))
+    await_own_recovery(site)
+
+    assert "open" in kinds(recover(site)["needs"])
+    await_refusal(federation, "held", "decrypt", "--identity", "app", stdin=site.ciphertext(ORDERS))
+
+
+def test_a_redo_by_hand_stops_at_the_hold(site):
+    back_up(site.federation, "ch")
+    leave_only_geneva(site)
+    recover(site, "--backups srv/backups")
+
+    assert "now serves operators only" in site.refusal("placement open ch --without-redo")
+    await_refusal(site.federation, "held", "decrypt", "--identity", "app", stdin=site.ciphertext(ORDERS))
+    site.claviger("placement open ch")
+
+
+def test_one_file_replaces_a_lost_region_and_its_vote_in_the_directory(site):
+    federation = site.federation
+    file = federation.folder / "bern.yaml"
+    present = (federation.folder / "topology.yaml").read_text(encoding="utf-8")
+    file.write_text(present.replace("geneva", "bern").replace("number: 2,", "number: 4,"), encoding="utf-8")
+
+    plan = site.claviger(f"topology apply {file} --abandon {GENEVA} --dry-run", check=False)
+
+    assert "assign placement ch to zurich-1, bern-1" in plan.text, plan
 
 
 def test_a_recovered_directory_grants_nothing_until_both_regions_have_committed(start_federation, tmp_path):

@@ -39,7 +39,8 @@ extension Diagnosis {
             warn(
                 "\(disks) may still have the placement's keys, so receipts stay open",
                 advice: "\(show); a former holder that runs wipes its disk by itself, and for a disk that you have "
-                    + "destroyed, run 'claviger placement attest-wipe \(placement) NODE --incarnation N'")
+                    + "destroyed, run 'claviger placement attest-wipe \(placement) NODE --incarnation N'. "
+                    + "Before that, read a disk that may have lost writes with 'clavigerd --salvage'")
         }
     }
 }

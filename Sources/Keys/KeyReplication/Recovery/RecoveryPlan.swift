@@ -26,8 +26,8 @@ package struct RecoveryPlan: Sendable {
     package var placementsInNeed: [String] = []
     /// Lost nodes that are back already, as their next incarnation.
     package var returned: [String] = []
-    /// Whether a lost region may have worked alone. Nothing tells for how long, so no export proves that all of its
-    /// revocations are known, and the placement ends held.
+    /// Set in two regions. One of them may have worked alone for any time, so no export proves that all of its
+    /// revocations are known.
     package private(set) var mustHold = false
     package var isDone = false
 
@@ -55,7 +55,7 @@ package struct RecoveryPlan: Sendable {
                 "receipts may omit a disk that became a holder after node \(evidence.node) was fenced: once every "
                     + "placement is recovered, destroy the unused disks of all nodes")
         }
-        if let row = evidence.row { noteLostRegion(of: row, in: evidence.directory) }
+        if let row = evidence.row, row.regionMode != nil || evidence.own?.members.hasRegions == true { hold(row) }
         noteOtherPlacements(in: evidence.directory, without: survey.lost.map(\.replica.rawValue))
         if let view = evidence.placement?.view {
             backupLocations = view.escrows.max { $0.lastBackupAt < $1.lastBackupAt }?.locations ?? []
@@ -68,21 +68,21 @@ package struct RecoveryPlan: Sendable {
         }
     }
 
-    /// A record without failover may have lost a grant, in the recovery of the directory or by an earlier claim.
-    private mutating func noteLostRegion(of row: DirectoryGroup, in state: DirectoryState) {
-        let voters = survivors.compactMap { state.node(named: $0.node) }.filter {
-            row.possibleVoters.contains($0.number)
-        }
-        let suspects = row.witness.mode == .noFailover ? row.regions : [row.witness.mode.region].compactMap(\.self)
-        guard let region = suspects.first(where: { !voters.map(\.region).contains($0) }) else { return }
+    /// Survivors that could prove to have every write of two regions would need no recovery. So each one ends held.
+    private mutating func hold(_ row: DirectoryGroup) {
         mustHold = true
-        let since = TimestampFormat.text(seconds: row.witness.since / 1000)
-        let past = row.witness.mode == .noFailover ? "may have worked alone" : "has worked alone since \(since)"
+        let advice =
+            ", and the survivors may lack those writes: bring the lost nodes back if you can. Otherwise keep their "
+            + "disks, and give `claviger recover` their last backup and their audit exports"
+        switch row.witness.mode {
+        case .alone(let region):
+            let since = TimestampFormat.text(seconds: row.witness.since / 1000)
+            warnings.append("region \(region) has worked alone since \(since)" + advice)
+        case .noFailover: warnings.append("a region may have worked alone" + advice)
+        case .both: break
+        }
         warnings.append(
-            "region \(region) \(past), and no survivor has those writes: bring it back if you can. Otherwise keep its "
-                + "disks, and give `claviger recover` its last backup and its audit exports")
-        warnings.append(
-            "the placement ends held: repeat what was disabled or revoked in \(region), and then run "
+            "the placement ends held: repeat what the lost nodes have disabled or revoked, and then run "
                 + "`claviger placement open \(row.placement)`")
     }
 

@@ -155,6 +155,9 @@ struct PlacementRow: Encodable {
 
 /// What the directory has on record for a placement in two regions.
 struct TwoRegionsRow: Encodable {
+    /// In milliseconds, with the default timing.
+    private static let longestElection: UInt64 = 6000
+
     let regions: [String]
     let eitherMayGoOn: Bool
     @Nullable var aloneIn: String?
@@ -167,8 +170,7 @@ struct TwoRegionsRow: Encodable {
     init?(_ placement: Claviger_V1_Placement, directoryAge: UInt64) {
         guard let witness = placement.witness else { return nil }
         let described = placement.twoRegions
-        // This is at least five election timeouts, and so outlasts an election.
-        let isConfirmed = directoryAge <= placement.maximumStalenessMilliseconds / 3
+        let isConfirmed = directoryAge <= Self.longestElection
         regions = described.regions
         eitherMayGoOn = described.eitherMayGoOn && isConfirmed
         aloneIn = described.aloneIn.unlessEmpty

@@ -55,6 +55,7 @@ extension TopologySteps {
         let wanted = KeyModel.Region(name: region.name, cloud: region.cloud, jurisdictions: region.jurisdictions)
         guard let present = state.region(named: region.name) else {
             lines.append("+ region \(region.name) (\(region.cloud), \(region.jurisdictions.joined(separator: ", ")))")
+            addedRegions.append(wanted)
             return add(.prepare, "add region \(region.name)", .propose(.putRegion(wanted)))
         }
         if present.jurisdictions != wanted.jurisdictions {

@@ -46,6 +46,8 @@ extension TopologySteps {
     /// Whether every placement in two regions would still have its witness with these voters.
     func keepsWitnesses(voters: [UInt16]) -> Bool {
         var next = state
+        next.nodes += announced
+        next.regions += addedRegions
         next.cluster?.voters = voters
         return state.problem(witnessingIn: next) == nil
     }

@@ -115,6 +115,7 @@ package struct TopologySteps: Sendable {
     let cluster: ClusterRecord
     /// The nodes that the steps announce.
     var announced: [DirectoryNode] = []
+    var addedRegions: [KeyModel.Region] = []
     /// Every step that was added, so that none is added twice.
     private var added: Set<Step> = []
 

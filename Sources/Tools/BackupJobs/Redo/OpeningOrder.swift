@@ -80,12 +80,23 @@ package struct OpeningOrder {
             result.stage = try await client.restoreState(of: name, .finishRedo, attempt: state.attempt).knownStage
         }
         if result.stage == .held {
+            if state.knownStage == .redoing { try await refuseToSkipHold(by: client) }
             result.stage = try await client.restoreState(of: name, .openPlacement, attempt: state.attempt).knownStage
         }
         guard result.stage == .open else { throw CommandFailure(result.stage.text(of: name)) }
         result.redo?.stage = .open
         result.opened = state.knownStage != .open
         return result
+    }
+
+    /// Until the redo has ended, no operator can repeat what a lone region has revoked after its last export.
+    private func refuseToSkipHold(by client: FailoverClient) async throws {
+        let placement = try await client.describeFederation().placements.first { $0.name == name }
+        guard placement?.hasTwoRegions == true else { return }
+        throw CommandFailure(
+            "placement \(name) now serves operators only, because a lost region may have worked alone: repeat what was "
+                + "disabled or revoked there, and run `claviger placement open \(name)` again. If there is a newer "
+                + "backup, first run `claviger recover \(name) --from serving --backups LOCATION`")
     }
 
     /// Ends only the warnings that it has printed. Those of a redo that follows stay, for the doctor to show.

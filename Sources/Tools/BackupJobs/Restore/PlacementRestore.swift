@@ -110,6 +110,10 @@ package struct PlacementRestore {
                         .run()
                 }
                 result.stage = result.redo?.stage ?? (hold ? .held : .open)
+                // The hold of a recovery in two regions outlasts the restore.
+                if result.stage == .open, (try? await client.restoreState(of: inputs.placement))?.knownStage == .held {
+                    result.stage = .held
+                }
             }
             return result
         }

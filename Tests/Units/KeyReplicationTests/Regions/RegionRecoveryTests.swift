@@ -60,7 +60,7 @@ struct RegionRecoveryTests {
     @Test func `the plan names a lost region that has worked alone, or may have`() throws {
         let rows: [(witness: WitnessRecord, warning: String)] = [
             (Self.otherAlone, "region eu-central has worked alone since 1970-01-01T00:00:07Z"),
-            (Self.otherAlone.withoutFailover(at: 9_000), "region eu-central may have worked alone"),
+            (Self.otherAlone.withoutFailover(at: 9_000), "a region may have worked alone"),
         ]
         for (witness, warning) in rows {
             let found = try #require(try plan(in: scene(witness: witness)))
@@ -69,10 +69,10 @@ struct RegionRecoveryTests {
         }
     }
 
-    @Test func `the placement ends held unless no other region can have worked alone`() throws {
-        let ownAlone = WitnessRecord(mode: .alone(RegionScene.own), term: 5, bothTerm: 4, since: 1)
-        #expect(try holds(scene(witness: Self.otherAlone)))
-        #expect(try !holds(scene(witness: ownAlone)))
+    @Test func `the placement ends held whatever is on record, since even its own region may be ahead`() throws {
+        for mode in [RegionMode.alone(RegionScene.other), .alone(RegionScene.own), .noFailover, .both] {
+            #expect(try holds(scene(witness: WitnessRecord(mode: mode, term: 5, bothTerm: 4, since: 1))), "\(mode)")
+        }
     }
 
     /// Whether the first entry of the new history holds the placement, although the caller has not asked for that.
