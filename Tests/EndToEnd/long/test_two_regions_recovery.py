@@ -181,7 +181,7 @@ def test_one_file_replaces_a_lost_region_and_its_vote_in_the_directory(site):
     present = (federation.folder / "topology.yaml").read_text(encoding="utf-8")
     file.write_text(present.replace("geneva", "bern").replace("number: 2,", "number: 4,"), encoding="utf-8")
 
-    plan = site.claviger(f"topology apply {file} --abandon {GENEVA} --dry-run", check=False)
+    plan = site.claviger(f"topology plan {file}", check=False)
 
     assert "assign placement ch to zurich-1, bern-1" in plan.text, plan
 
