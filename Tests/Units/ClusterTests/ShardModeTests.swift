@@ -114,6 +114,14 @@ struct ShardModeTests {
         #expect(waited >= earliest && waited <= 6_000)
     }
 
+    @Test func `a former leader that keeps asking for votes does not hold its region up`() throws {
+        let regions = try Regions(voters: 6)
+        let former = regions.leader.replica
+        regions.cutApart()
+        regions.cluster.holds = { receiver, _ in receiver == former }
+        #expect(regions.waitForRequest(among: regions.near.filter { $0.replica != former }) < 10_000)
+    }
+
     @Test func `a minority of a region does not ask`() throws {
         let regions = try Regions(voters: 6)
         regions.cutApart()

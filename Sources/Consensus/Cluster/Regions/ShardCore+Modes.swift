@@ -112,8 +112,9 @@ extension ShardCore {
         let leader = group.knownLeader
         let wasLedFromAfar = members.region(of: leader).map { $0 != region } ?? false
         let timeouts = ModeTimer.silence + (wasLedFromAfar ? 1 : 0) + (space == .good ? 0 : 2)
-        // Followers do not talk to each other while they have a leader.
-        let ledUntil = leader == configuration.replica ? 0 : group.lastHeard(leader) ?? 0
+        // Followers do not talk to each other while they have a leader. A former one may still ask for votes.
+        let heardLeader = leader == configuration.replica ? 0 : group.lastHeard(leader) ?? 0
+        let ledUntil = min(heardLeader, group.modeTimer.preVotingSince ?? .max)
         let start = max(group.modeTimer.listeningSince ?? now, ledUntil)
         let outcome = members.quorum.outcome { replica in
             if members.region(of: replica) == region { return true }
