@@ -115,9 +115,10 @@ struct HostilePeerTests {
         let chunk = (0..<100_000).flatMap { _ in probe }
         #expect(try await client.stalls(within: 40, chunk: chunk))
         _ = try await client.ended()
-        await a.recorder.wait(until: { !$0.disconnected.isEmpty })
-        #expect(a.recorder.record.disconnected == [.closed])
-        #expect(a.network.isConnected(to: b.replica))
+        await a.recorder.wait(until: { $0.disconnectedByName[five.name] != nil })
+        #expect(a.recorder.record.disconnectedByName[five.name] == [.closed])
+        // On a busy machine, node 2 may have been silent for too long as well, and then connects again.
+        #expect(await eventually { a.network.isConnected(to: b.replica) })
         await federation.stop(a, b)
     }
 

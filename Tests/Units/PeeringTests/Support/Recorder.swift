@@ -10,6 +10,7 @@ final class Recorder: PeerNetworkDelegate {
         var connected: [PeerIdentity] = []
         var hellos: [PeerHello] = []
         var disconnected: [PeerDisconnect] = []
+        var disconnectedByName: [String: [PeerDisconnect]] = [:]
         var frames: [PeerFrame] = []
         var refusals: [String] = []
         /// Why peers are refused, by name.
@@ -38,7 +39,10 @@ final class Recorder: PeerNetworkDelegate {
     }
 
     func peerDidDisconnect(_ peer: PeerIdentity, because reason: PeerDisconnect) {
-        change { $0.disconnected.append(reason) }
+        change {
+            $0.disconnected.append(reason)
+            $0.disconnectedByName[peer.name, default: []].append(reason)
+        }
     }
 
     func peer(_ peer: PeerIdentity, sent frames: [PeerFrame]) { change { $0.frames += frames } }
