@@ -63,7 +63,8 @@ extension SimulatedFederation {
     /// I110: no two keys show one label, each label leads to its key, and no claim on a label in use was accepted.
     func checkLabels(in view: KeyView) {
         let image = view.image()
-        let pairs = image.keys.filter { $0.name.key.hasPrefix(Self.pairPrefix) && !$0.versions[0].state.isEnding }
+        let keys = view.keys(limit: max(1, view.keyCount)).map(\.key)
+        let pairs = keys.filter { $0.name.key.hasPrefix(Self.pairPrefix) && !$0.versions[0].state.isEnding }
         var rows = view.labels
         var claimed: Set<[UInt8]> = []
         for key in pairs {
