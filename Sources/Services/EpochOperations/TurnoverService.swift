@@ -12,12 +12,15 @@ package struct TurnoverStatus: Sendable {
     package let holders: [Holder]
     /// The minimum audit retention in force, in milliseconds.
     package let auditRetention: Int64
+    /// The region that works without the other one. No epoch begins meanwhile.
+    private let loneRegion: String?
 
     init(_ view: KeyView) {
         record = view.lifecycle
         epochs = view.openEpochs
         holders = view.holders
         auditRetention = view.auditRetention.minimum
+        loneRegion = view.placement?.mode.aloneIn
     }
 
     /// Whether every holder has wiped all but the one key that is to stay.
@@ -28,6 +31,9 @@ package struct TurnoverStatus: Sendable {
     /// The nodes that have yet to receive the epoch's key, confirm the rewrap, or confirm their wipe.
     package func awaited(by epoch: Epoch) -> [String] {
         if epoch.state == .retired { return epoch.wipes.filter { $0.confirmedAt == nil }.map(\.node) }
+        if let loneRegion, epochs.count == 1, !isComplete {
+            return holders.filter { $0.region != loneRegion }.map(\.node)
+        }
         let done = epoch.isNeeded ? epoch.receipts.map(\.replica) : epoch.rewrapConfirmations
         let open = holders.filter { !done.contains($0.replica) }
         // The lost disk of a node that is back stays a holder until all voters are, and nobody can bring it back.

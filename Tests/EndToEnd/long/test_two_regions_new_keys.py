@@ -2,7 +2,7 @@
 
 from disasters import await_refusal, back_up, insist, name_custodians
 from drills import gauge
-from two_regions import ORDERS, PASSWORD, ZURICH, TwoRegions, topology
+from two_regions import GENEVA, ORDERS, PASSWORD, ZURICH, TwoRegions, topology
 
 from local_federation import wait_for
 
@@ -39,6 +39,8 @@ def test_with_false_nothing_new_is_made_and_all_else_goes_on(start_federation, t
     assert password(site) == "first"
     assert len(site.json(f"key show {ORDERS}")["versions"]) == 1
     await_unshared(site, 0)
+    site.claviger("placement turnover ch")
+    assert [epoch["waitsFor"] for epoch in site.json("placement epochs ch")["epochs"]] == [[GENEVA]]
 
     site.bring_back("geneva")
 
