@@ -54,13 +54,24 @@ extension ShardCore {
             let envelope = ProposalEnvelope(kind: .command, replica: configuration.replica, session: 0, sequence: 0)
             if !start.command.isEmpty { entry.payload = envelope.encoded(body: start.command) }
             try store.setFact(Self.encoded(entry.position), for: Self.startKey(id))
-            try store.append([
-                GroupAppend(group: id, hardState: HardState(term: entry.term, commit: entry.index), entries: [entry])
-            ])
+            try append(first: entry, to: log, of: group)
             try completeStart(of: group, at: entry.position)
             return entry.position
         } catch {
             throw error as? ClusterError ?? .storage("\(error)")
+        }
+    }
+
+    /// A write that fails may be in the log all the same. Consensus does not know of it, and so must not go on.
+    private func append(first entry: LogEntry, to log: any LogReader, of group: ShardGroup) throws {
+        let state = HardState(term: entry.term, commit: entry.index)
+        do {
+            try store.append([GroupAppend(group: group.id, hardState: state, entries: [entry])])
+        } catch {
+            if log.lastIndex == entry.index {
+                stop(group, because: .halted("a write of its recovery has failed: restart the node"))
+            }
+            throw error
         }
     }
 
