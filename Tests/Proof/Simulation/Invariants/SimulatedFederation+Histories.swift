@@ -119,9 +119,9 @@ extension SimulatedFederation {
             for part in parts { follow(restored: part, in: wraps) }
             return
         }
-        guard let start = known.start, view.position >= start.position, !known.awaitsBackup, !known.isLost,
-            view.placement?.restoreRefusal == nil
-        else { return }
+        // A region that has gone on alone can take other rows without a new history.
+        let hasGoneOn = known.start.map { view.position >= $0.position } ?? (known.discardedThrough > .zero)
+        guard hasGoneOn, !known.awaitsBackup, !known.isLost, view.placement?.restoreRefusal == nil else { return }
         let keys = view.keys(limit: max(1, view.keyCount)).map(\.key).filter { $0.origin == nil }
         wraps.versions = Dictionary(
             uniqueKeysWithValues: keys.map { ($0.id, $0.versions.map(WrapHistory.Version.init)) })

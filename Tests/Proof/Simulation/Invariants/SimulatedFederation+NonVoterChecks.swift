@@ -53,7 +53,8 @@ extension SimulatedFederation {
     func checkReceipt(
         of version: KeyVersion, named name: String, key: SymbolicKey, in group: GroupID, _ history: WrapHistory
     ) {
-        guard let receipt = history.view.receipt(for: version) else { return }
+        // A source names the disks of its history when it is merged. Until then, I98 keeps the receipt open.
+        guard let receipt = history.view.receipt(for: version), history.view.history.openSources.isEmpty else { return }
         let nonVoters = manager.work[manager.place(of: group)].everNonVoters
         for replica in history.holders.sorted() where nonVoters.contains(SimulatedNode.number(of: replica)) {
             guard !receipt.holders.contains(where: { $0.replica == replica.rawValue }) else { continue }

@@ -85,7 +85,7 @@ struct CallLog {
 
     /// One verdict on all placements that have had one history, and one on each time of service of the others.
     func verdicts(in groups: GroupHistories) -> [LinearizabilityVerdict] {
-        let broken = Set(calls.map(\.group)).filter { groups[$0]?.start != nil }
+        let broken = Set(calls.map(\.group)).filter { groups[$0]?.hasChangedRows == true }
         let unbroken = calls.filter { call in
             if case .write(_, endedStale: true) = call.kind { false } else { !broken.contains(call.group) }
         }
