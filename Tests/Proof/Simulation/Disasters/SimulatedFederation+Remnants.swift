@@ -138,9 +138,8 @@ extension SimulatedFederation {
             answers(leader, node), let status = leader.core?.status(of: remnant.group),
             status.applied == checker.groups[remnant.group, on: leader.replica]?.lastApplied.index
         else { return nil }
-        let voters = status.membership.voters
-        let answering = voters.count { answers(self.node(SimulatedNode.number(of: $0)), leader) }
-        return 2 * answering > voters.count ? leader : nil
+        let quorum = status.membership.quorum(in: status.mode)
+        return quorum.outcome { answers(self.node(SimulatedNode.number(of: $0)), leader) } == .won ? leader : nil
     }
 
     @discardableResult

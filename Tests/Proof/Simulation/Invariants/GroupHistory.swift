@@ -117,8 +117,8 @@ final class GroupHistory {
     /// Whether the placement is empty, or has only a part of a backup.
     var awaitsBackup: Bool { loads.last?.isComplete == false }
 
-    /// Whether a recovery, a restore or a replacement has put other rows in place.
-    var hasChangedRows: Bool { start != nil || discardedThrough > .zero }
+    /// Whether a recovery, a restore or a merge has changed the rows without a call of a client.
+    var hasChangedRows: Bool { start != nil || services.first?.end != nil }
 
     /// Whether a restore has yet to come, or may still be abandoned.
     var mayLoseItsRows: Bool { !wraps.isFollowed || wraps.view.placement?.restoration != nil }
