@@ -179,14 +179,18 @@ package final class SimulatedFederation {
         schedule(at: now + 100_000_000, manageAgain)
     }
 
-    /// How long healing may take; nanoseconds of virtual time.
-    static let patience: UInt64 = 180_000_000_000
+    /// How long healing may take; nanoseconds of virtual time. With one entry for each round trip, the many nodes of
+    /// two regions fill the log for minutes, and every repair queues behind that.
+    private var patience: UInt64 {
+        let isCongested = plan.hasTwoRegions && plan.limits.append == 1 && plan.limits.inflight == 1
+        return isCongested ? 360_000_000_000 : 180_000_000_000
+    }
 
     private var lateness: Violation? {
         switch phase {
         case .setup: now > 120_000_000_000 ? Violation("I23", "the federation did not stand up") : nil
         case .trouble: nil
-        case .healing: now > healingSince + Self.patience ? Violation(unhealed.invariant, unhealed.text) : nil
+        case .healing: now > healingSince + patience ? Violation(unhealed.invariant, unhealed.text) : nil
         }
     }
 
