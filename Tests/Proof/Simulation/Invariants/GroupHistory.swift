@@ -184,6 +184,12 @@ final class GroupHistory {
         keys = other.keys
     }
 
+    /// Whether an entry's outcome tells of rows that were given up. A repeated request gets its first answer even then.
+    func isOfDiscardedRows(_ payload: [UInt8], at index: LogIndex) -> Bool {
+        guard discardedThrough > .zero else { return false }
+        return min(index, firstIndexes[payload] ?? index) <= discardedThrough
+    }
+
     /// By payload: the entry that carried a command out.
     var firstIndexes: [[UInt8]: LogIndex] {
         var found: [[UInt8]: LogIndex] = [:]

@@ -60,10 +60,13 @@ extension InvariantChecker {
     }
 
     /// I16: ids and version numbers are given once; the primary version and the generation only grow.
-    func keysOnlyGrow(_ group: GroupID, _ outcome: KnownOutcome, at index: LogIndex, on replica: ReplicaID) {
-        guard let history = groups[group, on: replica], index > history.discardedThrough else { return }
+    func keysOnlyGrow(
+        _ group: GroupID, payload: [UInt8], _ outcome: KnownOutcome, at index: LogIndex, on replica: ReplicaID
+    ) {
+        guard let history = groups[group, on: replica] else { return }
         // A copy gets its material late, and a new subscription fills it anew. I69 follows it.
         guard case .key(let outcome) = outcome, let key = outcome.key, key.origin == nil else { return }
+        guard !history.isOfDiscardedRows(payload, at: index) else { return }
         // The name of a transit key passes on, which I51 follows. Such a key is known by its id.
         let name = key.name.original.key == SimulatedFederation.transitName ? key.name.deleted(key.id) : key.name
         defer {
@@ -74,7 +77,8 @@ extension InvariantChecker {
         guard key.generation >= known.generation else { return }
         require(
             key.id == known.id && key.primary >= known.primary && key.versions.count >= known.versions.count, "I16",
-            "group \(group.rawValue): the key \(key.name) went back at index \(index.rawValue)")
+            "group \(group.rawValue): the key \(key.name) went back at index \(index.rawValue), from "
+                + "\(Self.progress(of: known)) to \(Self.progress(of: key))")
         for (old, new) in zip(known.versions, key.versions) {
             let hasReturned = old.state == .destroyed && new.returned != nil
             let isSame = new.state == .destroyed || hasReturned || old.wrapped?.inner == new.wrapped?.inner
@@ -82,6 +86,10 @@ extension InvariantChecker {
                 old.number == new.number && isSame, "I16",
                 "group \(group.rawValue): version \(old.number) of \(key.name) became another one")
         }
+    }
+
+    private static func progress(of key: Key) -> String {
+        "\(key.id) in generation \(key.generation) with \(key.versions.count) versions and primary \(key.primary)"
     }
 
     /// I17: a request has one outcome, however often it is sent. `payload` has its idempotency key.
@@ -174,7 +182,7 @@ final class CheckedStateMachine: ReplicatedStateMachine {
                 checker.oneOutcome(group, payload: payload, outcome, on: replica)
             }
             checker.stateMachineSafety(group, position, payload: payload, outcome: outcome, on: replica)
-            checker.keysOnlyGrow(group, outcome, at: position.index, on: replica)
+            checker.keysOnlyGrow(group, payload: payload, outcome, at: position.index, on: replica)
         case .halt(let reason):
             if mayHalt { break }
             checker.fail("I5", "group \(group.rawValue) halted on \(replica.label): \(reason)")
