@@ -8,9 +8,11 @@ from contextlib import contextmanager
 from typing import Any
 
 from health_probes import probe
+from raw_grpc import Connection, Reply, proto_field
 
 from local_federation import Federation, wait_for
 
+SERVICE = "/claviger.v1.DrillService"
 # Tests assert outcomes, so the objectives are ones that a loaded machine meets.
 LENIENT = ["--around", "1s", "--writes-back", "5m", "--crypto-gap", "5m", "--failed-calls", "1000"]
 
@@ -61,3 +63,10 @@ def running(federation: Federation, *arguments: str) -> Iterator[subprocess.Pope
 def await_silence(federation: Federation, node: str, drill: subprocess.Popen[str]) -> None:
     wait_for(f"{node} is silent", lambda: drill.poll() is not None or is_silent(federation, node))
     assert drill.poll() is None, drill.communicate()
+
+
+def prepare(connection: Connection, node: str, drill: bytes, milliseconds: int, *others: str) -> Reply:
+    length = bytes([0x20, milliseconds & 127 | 128, milliseconds >> 7 & 127 | 128, milliseconds >> 14])
+    names = b"".join(proto_field(3, name.encode()) for name in others)
+    request = proto_field(1, node.encode()) + proto_field(2, drill) + names + length
+    return connection.call(f"{SERVICE}/PrepareSilence", request)

@@ -13,10 +13,7 @@ extension PeerService {
     package static let standIn = PeerService(rawValue: 31)
 }
 
-/// Checks that a silence leaves every group of this node a majority.
-///
-/// A node reserves itself before it asks, and a reserved node stands in for nobody. Of all members of a group that
-/// prepare at the same time, the last one to reserve itself therefore counts none of the others.
+/// Checks that a silence leaves every group of this node a majority, among the peers without `PlannedAbsences`.
 extension SilenceService {
     /// The most groups in one question.
     private static let maximumGroups: UInt64 = 1 << 16
@@ -54,7 +51,7 @@ extension SilenceService {
         let held = core.cluster.publishedStatuses.map(\.group).filter(asked.contains)
         let groups = await confirmed(among: held)
         let canWrite = (core.cluster.space?.level ?? .good) == .good && !core.audit.statistics.isFailing
-        return Self.body(of: canWrite && isInService && !isTaken ? Array(groups) : [])
+        return Self.body(of: canWrite && isInService && core.absences.isEmpty ? Array(groups) : [])
     }
 
     private func ask(_ peers: Set<ReplicaID>, about groups: [GroupID]) async -> [ReplicaID: Set<GroupID>] {

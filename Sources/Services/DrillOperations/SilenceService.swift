@@ -62,6 +62,7 @@ package final class SilenceService: Sendable {
         self.audit = audit
         self.isServing = isServing
         self.observe = observe
+        core.absences.include { [weak self] in self?.drill.withLock { Self.holdsNode($0) } ?? false }
         core.cluster.network.serve(.standIn) { [weak self] _, question in
             guard let self else { throw KMSError(.overloaded, "the node is shutting down") }
             return try await standIn(question)
@@ -69,9 +70,6 @@ package final class SilenceService: Sendable {
     }
 
     var isInService: Bool { isServing() && core.cluster.fence == nil }
-
-    /// Whether the node is silent, or may fall silent.
-    var isTaken: Bool { drill.withLock { Self.holdsNode($0) } }
 
     /// Reserves this node for a drill in which `nodes` fall silent, if the others can do without them.
     package func prepare(

@@ -28,7 +28,7 @@ package final class FederationService: Sendable {
         self.hints = hints
         self.startDrain = startDrain
         self.isolation = isolation
-        drainReservation = DrainReservation(on: network, isDraining: isDraining)
+        drainReservation = DrainReservation(on: network, among: core.absences, isDraining: isDraining)
         ProgramSurvey.serve(on: network)
     }
 

@@ -30,6 +30,7 @@ package final class NodeCore: Sendable {
     package let recorder: CallRecorder
     package let usage = UsageTracker()
     package let founding = FoundingGroups()
+    package let absences = PlannedAbsences()
     let nameResolvers: [KeyNameResolver]
     private let random: @Sendable (Int) throws -> [UInt8]
 

@@ -14,14 +14,25 @@ import pytest
 from aws_site import three_nodes
 from conftest import start
 from disasters import CENTRAL, NORTH, WEST, at, log_of
-from drills import LENIENT, allow_drills, await_health, await_silence, gauge, hard, is_silent, objectives, running
+from drills import (
+    LENIENT,
+    SERVICE,
+    allow_drills,
+    await_health,
+    await_silence,
+    gauge,
+    hard,
+    is_silent,
+    objectives,
+    prepare,
+    running,
+)
 from health_probes import await_finding, probe
-from raw_grpc import HEALTH, PING, Connection, Reply, frame, proto_field
+from raw_grpc import HEALTH, PING, Connection, frame, proto_field
 
 from local_federation import ROOT, Federation, Programs, wait_for
 from local_federation.waiting import PATIENCE_SECONDS
 
-SERVICE = "/claviger.v1.DrillService"
 # How long a test listens to be sure that nothing comes.
 QUIET_SECONDS = 1
 RELEASED = ROOT / ".build/released/b57767f/bin"
@@ -39,13 +50,6 @@ def site(shared: Federation) -> Iterator[Federation]:
     await_health(shared)
     yield shared
     shared.claviger("drill", "end", check=False)
-
-
-def prepare(connection: Connection, node: str, drill: bytes, milliseconds: int, *others: str) -> Reply:
-    length = bytes([0x20, milliseconds & 127 | 128, milliseconds >> 7 & 127 | 128, milliseconds >> 14])
-    names = b"".join(proto_field(3, name.encode()) for name in others)
-    request = proto_field(1, node.encode()) + proto_field(2, drill) + names + length
-    return connection.call(f"{SERVICE}/PrepareSilence", request)
 
 
 def port(federation: Federation, node: str, name: str) -> int:

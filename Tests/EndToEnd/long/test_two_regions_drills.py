@@ -1,10 +1,13 @@
 """`claviger drill region-loss` on a placement in two regions."""
 
 import json
+import secrets
 
+import drills
 import pytest
 from drills import LENIENT, allow_drills, await_health, hard, objectives, running
-from two_regions import LOSSES, TwoRegions, topology
+from raw_grpc import Connection
+from two_regions import GENEVA, LOSSES, ZURICH, TwoRegions, topology
 
 from local_federation import wait_for
 from local_federation.waiting import PATIENCE_SECONDS
@@ -70,3 +73,15 @@ def test_no_drill_takes_the_region_that_is_alone(start_federation, tmp_path):
     assert refused.code == 1
     assert "placement ch: alone in zurich;" in refused.stderr
     assert "probes run" not in refused.stderr
+
+
+def test_no_drain_counts_on_a_node_that_is_about_to_fall_silent(start_federation, tmp_path):
+    site = prepare(start_federation, tmp_path)
+    await_health(site.federation)
+
+    with Connection(site.federation, GENEVA) as geneva:
+        assert drills.prepare(geneva, GENEVA, secrets.token_bytes(16), 1000).status == "0"
+        assert f"placement ch would stop without node {ZURICH}" in site.refusal(f"node drain {ZURICH} --timeout 2")
+        assert geneva.call(f"{drills.SERVICE}/EndSilence", b"").status == "0"
+
+    site.claviger(f"node drain {ZURICH}")

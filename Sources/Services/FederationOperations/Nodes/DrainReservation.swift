@@ -8,19 +8,15 @@ extension PeerService {
     package static let staysInService = PeerService(rawValue: 38)
 }
 
-/// Keeps nodes that are drained at the same time from counting on each other.
-///
-/// A node reserves itself before it asks, and a reserved node does not stay. The last one to reserve itself therefore
-/// counts none of the others.
+/// Plans this node's absence for a drain, and finds out which peers have planned none.
 final class DrainReservation: Sendable {
     private let network: any PeerNetwork
     private let callers = Atomic(0)
 
-    init(on network: any PeerNetwork, isDraining: @escaping @Sendable () -> Bool) {
+    init(on network: any PeerNetwork, among absences: PlannedAbsences, isDraining: @escaping @Sendable () -> Bool) {
         self.network = network
-        network.serve(.staysInService) { [weak self] _, _ in
-            Self.answer(stays: self?.callers.load(ordering: .sequentiallyConsistent) == 0 && !isDraining())
-        }
+        absences.include { [weak self] in self?.callers.load(ordering: .sequentiallyConsistent) != 0 || isDraining() }
+        network.serve(.staysInService) { _, _ in Self.answer(stays: absences.isEmpty) }
     }
 
     /// Returns those of the peers that stay. The reservation lasts until `release`.
