@@ -1,5 +1,4 @@
 package import Sovereignty
-import Topology
 
 /// What the nodes of a federation said of themselves at one moment. Times are milliseconds since 1970.
 package struct FederationHealth: Sendable {
@@ -177,7 +176,7 @@ package struct GroupHealth {
 
     /// The voters that may know a leader and serve, but that no quorum has confirmed of late. They would not carry one.
     var unconfirmed: [String] {
-        let patience = QuorumStanding.patience(election: FederationTopology.Timing.standard.election)
+        let patience = QuorumStanding.usualPatience
         let late = running.filter { view in view.replica.age.map { .milliseconds($0) > patience } ?? true }
         return late.map(\.node).filter(voters.contains)
     }

@@ -1,3 +1,5 @@
+import Topology
+
 /// Whether a node counts towards the quorum of each of its groups, as `/quorumz` says: docs/reference/health.md.
 ///
 /// The evidence is the age of a quorum's last confirmation. A confirmation needs messages in both directions and an
@@ -53,6 +55,9 @@ package struct QuorumStanding: Sendable {
     /// How old a confirmation may be. Two elections in a row take at most four timeouts. The rest is for the pauses
     /// between confirmations before and after them.
     package static func patience(election: Duration) -> Duration { election * 4 + .seconds(2) }
+
+    /// For a client, which does not learn the topology's timing.
+    package static let usualPatience = patience(election: FederationTopology.Timing.standard.election)
 
     /// Why the node does not count; empty if it does. Anyone may read the texts.
     package var reasons: [String] {

@@ -155,9 +155,6 @@ struct PlacementRow: Encodable {
 
 /// What the directory has on record for a placement in two regions.
 struct TwoRegionsRow: Encodable {
-    /// In milliseconds, with the default timing.
-    private static let longestElection: UInt64 = 6000
-
     let regions: [String]
     let eitherMayGoOn: Bool
     @Nullable var aloneIn: String?
@@ -170,7 +167,7 @@ struct TwoRegionsRow: Encodable {
     init?(_ placement: Claviger_V1_Placement, directoryAge: UInt64) {
         guard let witness = placement.witness else { return nil }
         let described = placement.twoRegions
-        let isConfirmed = directoryAge <= Self.longestElection
+        let isConfirmed = .milliseconds(directoryAge) <= QuorumStanding.usualPatience
         regions = described.regions
         eitherMayGoOn = described.eitherMayGoOn && isConfirmed
         aloneIn = described.aloneIn.unlessEmpty
