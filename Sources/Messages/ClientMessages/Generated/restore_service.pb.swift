@@ -391,6 +391,9 @@ package nonisolated struct Claviger_V1_RestoreState: Sendable {
   /// What the placement has besides keys, of the kinds that backups contain.
   package var resources: [Claviger_V1_ResourceCount] = []
 
+  /// Whether a lost region may have worked alone, so that only OpenPlacement opens the placement.
+  package var mayLackRevocations: Bool = false
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -1070,7 +1073,7 @@ nonisolated extension Claviger_V1_RestoreStageRequest: SwiftProtobuf.Message, Sw
 
 nonisolated extension Claviger_V1_RestoreState: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".RestoreState"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}stage\0\u{1}attempt\0\u{1}backup\0\u{1}group\0\u{1}generation\0\u{1}term\0\u{1}index\0\u{1}time\0\u{1}holds\0\u{1}keys\0\u{3}abandon_refusal\0\u{3}skipped_changes\0\u{1}resources\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}stage\0\u{1}attempt\0\u{1}backup\0\u{1}group\0\u{1}generation\0\u{1}term\0\u{1}index\0\u{1}time\0\u{1}holds\0\u{1}keys\0\u{3}abandon_refusal\0\u{3}skipped_changes\0\u{1}resources\0\u{3}may_lack_revocations\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1091,6 +1094,7 @@ nonisolated extension Claviger_V1_RestoreState: SwiftProtobuf.Message, SwiftProt
       case 11: try { try decoder.decodeSingularStringField(value: &self.abandonRefusal) }()
       case 12: try { try decoder.decodeRepeatedStringField(value: &self.skippedChanges) }()
       case 13: try { try decoder.decodeRepeatedMessageField(value: &self.resources) }()
+      case 14: try { try decoder.decodeSingularBoolField(value: &self.mayLackRevocations) }()
       default: break
       }
     }
@@ -1136,6 +1140,9 @@ nonisolated extension Claviger_V1_RestoreState: SwiftProtobuf.Message, SwiftProt
     if !self.resources.isEmpty {
       try visitor.visitRepeatedMessageField(value: self.resources, fieldNumber: 13)
     }
+    if self.mayLackRevocations != false {
+      try visitor.visitSingularBoolField(value: self.mayLackRevocations, fieldNumber: 14)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1153,6 +1160,7 @@ nonisolated extension Claviger_V1_RestoreState: SwiftProtobuf.Message, SwiftProt
     if lhs.abandonRefusal != rhs.abandonRefusal {return false}
     if lhs.skippedChanges != rhs.skippedChanges {return false}
     if lhs.resources != rhs.resources {return false}
+    if lhs.mayLackRevocations != rhs.mayLackRevocations {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -149,6 +149,7 @@ extension RestoreState {
         reply.backup = record.restoring
         reply.abandonRefusal = abandonRefusal?.nativeMessage ?? ""
         reply.skippedChanges = skipped.map(\.text)
+        reply.mayLackRevocations = record.mode.mayLackRevocations
         guard let restoration = record.restoration else { return reply }
         reply.attempt = restoration.attempt
         reply.holds = restoration.holds

@@ -80,7 +80,7 @@ package struct OpeningOrder {
             result.stage = try await client.restoreState(of: name, .finishRedo, attempt: state.attempt).knownStage
         }
         if result.stage == .held {
-            if state.knownStage == .redoing { try await refuseToSkipHold(by: client) }
+            if state.knownStage == .redoing, state.mayLackRevocations { throw skippedHold }
             result.stage = try await client.restoreState(of: name, .openPlacement, attempt: state.attempt).knownStage
         }
         guard result.stage == .open else { throw CommandFailure(result.stage.text(of: name)) }
@@ -90,10 +90,8 @@ package struct OpeningOrder {
     }
 
     /// Until the redo has ended, no operator can repeat what a lone region has revoked after its last export.
-    private func refuseToSkipHold(by client: FailoverClient) async throws {
-        let placement = try await client.describeFederation().placements.first { $0.name == name }
-        guard placement?.hasTwoRegions == true else { return }
-        throw CommandFailure(
+    private var skippedHold: CommandFailure {
+        CommandFailure(
             "placement \(name) now serves operators only, because a lost region may have worked alone: repeat what was "
                 + "disabled or revoked there, and run `claviger placement open \(name)` again. If there is a newer "
                 + "backup, first run `claviger recover \(name) --from serving --backups LOCATION`")
