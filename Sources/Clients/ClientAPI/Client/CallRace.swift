@@ -45,6 +45,8 @@ final class CallRace {
     private var refusals: [(link: NodeLink, status: GRPCStatus)] = []
     /// The holders that have refused because their regions may not see the plaintext, the most recent last.
     private var excluded: [(endpoint: ClientEndpoint, status: GRPCStatus)] = []
+    /// A denial by a holder that may not have heard of the right. It stands if no other holder knows better.
+    private var outdatedDenial: (node: String, status: GRPCStatus)?
     /// Why there was no node to ask.
     private var lastError: ClientError?
     private var mayHaveHappened = false
@@ -97,6 +99,10 @@ final class CallRace {
         guard completion != nil else { return }
         guard next < candidates.count else {
             guard running.isEmpty else { return }
+            if let outdatedDenial, !(request.isWrite && mayHaveHappened) {
+                answeredBy = outdatedDenial.node
+                return finish(.failure(ClientError(outdatedDenial.status)))
+            }
             if request.asksOnce { finish(.failure(leftOver)) } else { pauseBeforeNextRound() }
             return
         }
@@ -163,7 +169,11 @@ final class CallRace {
             {
                 trace.refused(code)
             }
-            if status.wasProcessed, verdict != .final { mayHaveHappened = true }
+            if verdict == .finalUnlessAnotherAnswers {
+                outdatedDenial = (link.endpoint.node, status)
+            } else if status.wasProcessed, verdict != .final {
+                mayHaveHappened = true
+            }
             if verdict == .elsewhereAndAvoid { link.failed() } else { link.succeeded() }
             if status.metadata[ErrorMetadata.code] != nil, verdict != .final || status.code == .permissionDenied {
                 core.refreshSoon()

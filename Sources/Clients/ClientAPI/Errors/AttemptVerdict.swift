@@ -4,6 +4,8 @@ import UnaryGRPC
 enum AttemptVerdict: Equatable {
     /// The caller gets this status, because every node would answer the same.
     case final
+    /// Each other holder is asked once, because this one is stale and may not have heard of the caller's right.
+    case finalUnlessAnotherAnswers
     /// Another holder is asked.
     case elsewhere
     /// Another holder is asked, and this one is avoided for a while.
@@ -23,6 +25,8 @@ enum AttemptVerdict: Equatable {
             case .noLeader, .outcomeUnknown, .overloaded: self = .elsewhere
             case .stale, .sealed, .auditUnavailable, .unreachable: self = .elsewhereAndAvoid
             case .deadlineExceeded: self = .elsewhere
+            case .permissionDenied where status.metadata[ErrorMetadata.unconfirmed] != nil:
+                self = .finalUnlessAnotherAnswers
             default: self = .final
             }
             return

@@ -31,6 +31,20 @@ import UnaryGRPC
         #expect(named().allSatisfy { $0 == ["US"] })
     }
 
+    @Test func `a stale holder's denial stands only if no other holder knows the right`() async throws {
+        let client = try await federation.patientClient()
+        federation.set(0, .staleAndDenying)
+        #expect(try await client.createKey("eu/acme/orders", timeout: .minutes(1)).key.name != "eu-1")
+        #expect(federation.keyCalls[0] == 1)
+
+        for holder in 0..<3 { federation.set(holder, .staleAndDenying) }
+        let before = federation.keyCalls
+        await #expect(throws: ClientError(.permissionDenied, "")) {
+            _ = try await client.createKey("eu/acme/orders", timeout: .minutes(1))
+        }
+        #expect(zip(federation.keyCalls, before).map(-) == [1, 1, 1, 0])
+    }
+
     @Test func `a second node is asked beside each slow one, not only beside the first`() async throws {
         let client = try await federation.patientClient { $0.hedgeDelay = .milliseconds(20) }
         // The first answers at once that another one should be asked, the second not at all.

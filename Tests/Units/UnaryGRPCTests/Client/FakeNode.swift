@@ -7,7 +7,7 @@ import UnaryGRPC
 
 /// A node that answers as told.
 final class FakeNode: UnaryService {
-    enum Mood { case good, unavailable, silent, noLeader, refusing, denying, busy, withoutPlaintext }
+    enum Mood { case good, unavailable, silent, noLeader, refusing, denying, staleAndDenying, busy, withoutPlaintext }
 
     let name: String
     let region: String
@@ -62,10 +62,13 @@ final class FakeNode: UnaryService {
                     metadata: [ErrorMetadata.code: "sovereigntyViolation", ErrorMetadata.endpoints: "a:1,b:2"]))
         case .denying where isKeyCall:
             return call.fail(GRPCStatus(.permissionDenied, "no", metadata: [ErrorMetadata.code: "permissionDenied"]))
+        case .staleAndDenying where isKeyCall:
+            let metadata = [ErrorMetadata.code: "permissionDenied", ErrorMetadata.unconfirmed: "placement/eu"]
+            return call.fail(GRPCStatus(.permissionDenied, "no", metadata: metadata))
         case .busy where isKeyCall:
             return call.fail(GRPCStatus(.resourceExhausted, "too many calls at a time", wasProcessed: false))
         case .withoutPlaintext where isKeyCall && call.method != KeyMethod.createKey: return refusePlaintext(call)
-        case .good, .noLeader, .refusing, .denying, .busy, .withoutPlaintext: break
+        case .good, .noLeader, .refusing, .denying, .staleAndDenying, .busy, .withoutPlaintext: break
         }
         switch call.method {
         case FederationMethod.describe:
