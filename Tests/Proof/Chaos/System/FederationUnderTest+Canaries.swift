@@ -7,9 +7,13 @@ import Topology
 
 /// Writes names that exist nowhere else, so that the search for leaks covers tenants and policies too.
 extension FederationUnderTest {
-    /// Stores a policy for a new tenant, and a key of that tenant.
-    func plantCanaries(in placement: String) async throws {
-        let client = try commander
+    /// Stores a policy for a new tenant, and a key of that tenant. Only the leader is asked, because a holder that is
+    /// cut off would not know the policy.
+    func plantCanaries(in placement: String, at leader: String) async throws {
+        var configuration = try self.configuration()
+        configuration.endpoints.removeAll { $0.node != leader }
+        configuration.asksOthers = false
+        let client = try await callers.client(configuration, on: callers.harnessLoop)
         let tenant = Self.canary()
         let policy = Self.canary()
         let statement = Self.canary()

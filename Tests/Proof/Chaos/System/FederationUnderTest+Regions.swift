@@ -51,7 +51,7 @@ extension FederationUnderTest {
         guard leadsAlone.map({ $0 ? RegionMode.alone(region(of: leader)) : .both }) == mode else {
             throw TestFailure(leader, "does not lead in the mode \(mode)")
         }
-        try await plantCanaries(in: placement)
+        try await plantCanaries(in: placement, at: leader)
         return leader
     }
 
