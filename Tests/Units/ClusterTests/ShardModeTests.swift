@@ -69,7 +69,7 @@ private struct Regions {
     func grant(for node: Node) throws -> AloneGrant {
         let asked = try #require(status(of: node))
         let request = try #require(asked.aloneRequest)
-        return AloneGrant(request, term: asked.term.next, command: Array("mode=alone".utf8))
+        return AloneGrant(request, term: asked.term.next) { _ in Array("mode=alone".utf8) }
     }
 
     /// Returns whether the node has stood for election.

@@ -13,16 +13,18 @@ package struct AloneRequest: Hashable, Sendable {
 }
 
 /// The witness's answer to a request. It lives only in memory, and counts for one term.
-package struct AloneGrant: Hashable, Sendable {
+package struct AloneGrant: Sendable {
+    package typealias Opening = @Sendable (_ uncommitted: [LoggedCommand]) -> [UInt8]
+
     package var request: AloneRequest
     package var term: Term
-    /// The command that begins the term.
-    package var command: [UInt8]
+    /// Makes the command that begins the term. The region will commit the uncommitted ones without the other region.
+    package var opening: Opening
 
-    package init(_ request: AloneRequest, term: Term, command: [UInt8]) {
+    package init(_ request: AloneRequest, term: Term, opening: @escaping Opening) {
         self.request = request
         self.term = term
-        self.command = command
+        self.opening = opening
     }
 }
 

@@ -20,11 +20,14 @@ extension ShardCore {
     func goAlone(_ id: GroupID, by grant: AloneGrant) -> Bool {
         guard let group = group(id), group.stopped == nil else { return false }
         judgeGoingAlone(group)
+        guard group.modeTimer.wish?.request == grant.request,
+            let uncommitted = commands(of: group, after: group.core.commitIndex)
+        else { return false }
         // No proposal has session zero, so nobody takes the outcome for their own.
         let envelope = ProposalEnvelope(kind: .command, replica: configuration.replica, session: 0, sequence: 0)
-        let candidacy = Candidacy(
-            .alone(grant.request.region), term: grant.term, opening: envelope.encoded(body: grant.command))
-        guard group.modeTimer.wish?.request == grant.request, stand(for: candidacy, in: group) else { return false }
+        let opening = envelope.encoded(body: grant.opening(uncommitted))
+        let candidacy = Candidacy(.alone(grant.request.region), term: grant.term, opening: opening)
+        guard stand(for: candidacy, in: group) else { return false }
         group.modeTimer.noteGoingAlone(at: now, timeout: configuration.electionTimeout)
         return true
     }
@@ -132,13 +135,15 @@ extension ShardCore {
 
     /// The witness that the whole log names. A leader may report to it before its followers have applied that.
     private func lineage(of group: ShardGroup) -> WitnessLineage? {
-        guard let entries = group.core.entries(after: group.applied.index) else { return nil }
-        let commands = entries.compactMap { entry -> LoggedCommand? in
+        commands(of: group, after: group.applied.index).flatMap(group.machine.witnessLineage(after:))
+    }
+
+    private func commands(of group: ShardGroup, after index: LogIndex) -> [LoggedCommand]? {
+        group.core.entries(after: index)?.compactMap { entry -> LoggedCommand? in
             guard entry.kind == .normal, let (envelope, body) = ProposalEnvelope.decode(entry.payload),
                 envelope.kind == .command
             else { return nil }
             return LoggedCommand(Array(body), term: entry.term)
         }
-        return group.machine.witnessLineage(after: commands)
     }
 }

@@ -3,13 +3,17 @@ import Sovereignty
 /// What a placement in two regions does while one of them is alone. From feature level `twoRegions` on.
 extension KeyStateMachine {
     static func beginMode<Table: KeyTable>(
-        _ change: ModeChange, inTerm term: UInt64, now: Int64, in table: inout Table
+        _ change: ModeChange, inTerm term: UInt64, at index: UInt64, now: Int64, in table: inout Table
     ) throws(Refusal) -> CommandOutcome {
         var record = try placement(of: &table)
         try FeatureLevel.validate(FeatureLevel.twoRegions, inForce: table.featureLevel())
-        if case .alone(let region, _) = change, !NameRules.isName(region) { throw Refusal(.malformedRegionName) }
-        guard let next = record.mode.applying(change, inTerm: term, at: now) else {
+        if case .alone(let region, _, _) = change, !NameRules.isName(region) { throw Refusal(.malformedRegionName) }
+        guard var next = record.mode.applying(change, inTerm: term, at: now) else {
             throw Refusal(.modeOfAnotherTerm, .number(change.term))
+        }
+        // Rows that were alone already have counted each of those writes when they applied it.
+        if case .alone(_, _, let underWay) = change, underWay > 0, !record.isAlone {
+            next.unshared.add(UInt64(underWay), at: index)
         }
         record.mode = next
         table.setPlacement(record)

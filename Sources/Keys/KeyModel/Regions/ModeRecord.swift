@@ -2,14 +2,15 @@ package import Raft
 
 /// A change of the mode of a group in two regions. It counts only as an entry of the term that it names.
 package enum ModeChange: Hashable, Sendable {
-    /// The first entry of a term that the witness has granted to one region.
-    case alone(region: String, term: UInt64)
+    /// The first entry of a term that the witness has granted to one region. The writes under way are the earlier
+    /// entries with new material that this term may be the first to commit.
+    case alone(region: String, term: UInt64, writesUnderWay: UInt32 = 0)
     /// From a leader of both regions. From then on, its group asks only this witness.
     case both(term: UInt64, WitnessLineage)
 
     package var term: UInt64 {
         switch self {
-        case .alone(_, let term), .both(let term, _): term
+        case .alone(_, let term, _), .both(let term, _): term
         }
     }
 }
@@ -37,7 +38,7 @@ package struct ModeRecord: Hashable, Sendable {
         var next = self
         next.term = entryTerm
         switch change {
-        case .alone(let region, _): next.aloneIn = region
+        case .alone(let region, _, _): next.aloneIn = region
         case .both(_, let named):
             next.aloneIn = nil
             next.unshared = UnsharedWrites()
@@ -72,8 +73,8 @@ package struct UnsharedWrites: Hashable, Sendable {
     package var count: UInt64 { runs.reduce(0) { $0 &+ $1.count } }
 
     /// Joins the two smallest neighbours when the list is full.
-    mutating func add(at index: UInt64) {
-        runs.append(Run(lastIndex: index, count: 1))
+    mutating func add(_ count: UInt64 = 1, at index: UInt64) {
+        runs.append(Run(lastIndex: index, count: count))
         guard runs.count > Self.maximumRuns else { return }
         let size = { [runs] (place: Int) in runs[place].count &+ runs[place + 1].count }
         guard let place = runs.indices.dropLast().min(by: { size($0) < size($1) }) else { return }

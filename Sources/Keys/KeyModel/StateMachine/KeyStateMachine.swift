@@ -139,7 +139,7 @@ package enum KeyStateMachine {
         case .raiseFeatureLevel(let level): return try raiseFeatureLevel(level, in: &table)
         case .assignReplicas(let assignment, let regions): return try assign(assignment, regions: regions, in: &table)
         case .close: return try close(&table)
-        case .beginMode(let change): return try beginMode(change, inTerm: term, now: now, in: &table)
+        case .beginMode(let change): return try beginMode(change, inTerm: term, at: gate.index, now: now, in: &table)
         case .lifecycle(let command):
             return try apply(command, overriding: gate.command.header.overriddenClusters, now: now, in: &table)
         case .maintenance(let command): return try apply(command, gate, now: now, in: &table)

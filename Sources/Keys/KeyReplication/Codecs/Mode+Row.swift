@@ -71,7 +71,7 @@ extension WitnessCommand {
 extension ModeChange: StoredRow {
     package init(_ proto: ProtoModeChangeRow) throws(CodecError) {
         switch proto.mode {
-        case .aloneIn(let region): self = .alone(region: region, term: proto.term)
+        case .aloneIn(let region): self = .alone(region: region, term: proto.term, writesUnderWay: proto.writesUnderWay)
         case .both(let lineage): self = .both(term: proto.term, WitnessLineage(lineage))
         case nil: throw CodecError("a change of mode has no mode")
         }
@@ -81,7 +81,9 @@ extension ModeChange: StoredRow {
         var row = ProtoModeChangeRow()
         row.term = term
         switch self {
-        case .alone(let region, _): row.aloneIn = region
+        case .alone(let region, _, let underWay):
+            row.aloneIn = region
+            row.writesUnderWay = underWay
         case .both(_, let lineage): row.both = lineage.proto
         }
         return row

@@ -263,6 +263,8 @@ package nonisolated struct ProtoModeChangeRow: Sendable {
     set {mode = .both(newValue)}
   }
 
+  package var writesUnderWay: UInt32 = 0
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package nonisolated enum OneOf_Mode: Equatable, Sendable {
@@ -4815,7 +4817,7 @@ nonisolated extension ProtoModeRow.Run: SwiftProtobuf.Message, SwiftProtobuf._Me
 
 nonisolated extension ProtoModeChangeRow: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".ModeChangeRow"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}term\0\u{3}alone_in\0\u{1}both\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}term\0\u{3}alone_in\0\u{1}both\0\u{3}writes_under_way\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -4845,6 +4847,7 @@ nonisolated extension ProtoModeChangeRow: SwiftProtobuf.Message, SwiftProtobuf._
           self.mode = .both(v)
         }
       }()
+      case 4: try { try decoder.decodeSingularUInt32Field(value: &self.writesUnderWay) }()
       default: break
       }
     }
@@ -4869,12 +4872,16 @@ nonisolated extension ProtoModeChangeRow: SwiftProtobuf.Message, SwiftProtobuf._
     }()
     case nil: break
     }
+    if self.writesUnderWay != 0 {
+      try visitor.visitSingularUInt32Field(value: self.writesUnderWay, fieldNumber: 4)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   package static func ==(lhs: ProtoModeChangeRow, rhs: ProtoModeChangeRow) -> Bool {
     if lhs.term != rhs.term {return false}
     if lhs.mode != rhs.mode {return false}
+    if lhs.writesUnderWay != rhs.writesUnderWay {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -56,5 +56,13 @@ package enum ModeStep: Hashable, Sendable {
 
 extension AloneRequest {
     /// The command with which a granted term begins.
-    package func opening(of term: Term) -> KeyCommand.Body { .beginMode(.alone(region: region, term: term.rawValue)) }
+    package func opening(of term: Term, after uncommitted: [LoggedCommand]) -> KeyCommand.Body {
+        let headers = uncommitted.compactMap { try? KeyCommandCodec.decode($0.payload) }
+            .filter(\.body.addsMaterial).map(\.header)
+        // Callers repeat a request while it waits, and only its first entry takes effect.
+        let requests = headers.compactMap { header in header.idempotency.map { [Array(header.principal.utf8), $0.key] }
+        }
+        let count = Set(requests).count + headers.count { $0.idempotency == nil }
+        return .beginMode(.alone(region: region, term: term.rawValue, writesUnderWay: UInt32(clamping: count)))
+    }
 }

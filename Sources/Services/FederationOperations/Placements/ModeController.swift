@@ -40,10 +40,14 @@ package final class ModeController: Sendable {
         switch step {
         case .goAlone(let request, let command, let term):
             try await tellWitness(command)
-            let opening = entry(request.opening(of: term), noting: .alone(region: request.region), at: runtime)
-            _ = await core.cluster.goAlone(in: runtime.group, by: AloneGrant(request, term: term, command: opening))
+            let header = header(noting: .alone(region: request.region), at: runtime)
+            let grant = AloneGrant(request, term: term) { uncommitted in
+                KeyCommandCodec.encode(KeyCommand(request.opening(of: term, after: uncommitted), header: header))
+            }
+            _ = await core.cluster.goAlone(in: runtime.group, by: grant)
         case .begin(let change):
-            let payload = entry(.beginMode(change), noting: record.isAlone ? .noLongerAlone : nil, at: runtime)
+            let header = header(noting: record.isAlone ? .noLongerAlone : nil, at: runtime)
+            let payload = KeyCommandCodec.encode(KeyCommand(.beginMode(change), header: header))
             do {
                 _ = try await core.cluster.propose(payload, to: runtime.group, timeout: Self.patience)
             } catch {
@@ -75,9 +79,7 @@ package final class ModeController: Sendable {
     }
 
     /// The entry carries the audit record, so that the other region writes it too when it is back.
-    private func entry(_ body: KeyCommand.Body, noting effect: FederationEffect?, at runtime: PlacementRuntime)
-        -> [UInt8]
-    {
+    private func header(noting effect: FederationEffect?, at runtime: PlacementRuntime) -> CommandHeader {
         var header = CommandHeader(proposedAt: core.wallClock(), principal: "node/\(core.node)")
         if let effect, core.changes != nil {
             var call = core.begin(.manageNodes, in: core.ownContext)
@@ -86,6 +88,6 @@ package final class ModeController: Sendable {
             call.record.effect = .federation(effect)
             header.auditRecord = call.record.carried
         }
-        return KeyCommandCodec.encode(KeyCommand(body, header: header))
+        return header
     }
 }

@@ -22,7 +22,10 @@ extension SimulatedFederation {
         let first = history.checked.index.rawValue + 1
         while history.checked.index < view.position.index {
             history.checked.index = LogIndex(history.checked.index.rawValue + 1)
-            if plan.hasTwoRegions { checkMaterial(inEntryAt: history.checked.index, of: known) }
+            if plan.hasTwoRegions {
+                checkMaterial(inEntryAt: history.checked.index, of: known)
+                checkWritesUnderWay(before: history.checked.index, of: group, in: known)
+            }
             follow(entryAt: history.checked.index, of: known)
             followTransit(entryAt: history.checked.index, of: known)
             partnership?.follow(entryAt: history.checked.index, of: known)

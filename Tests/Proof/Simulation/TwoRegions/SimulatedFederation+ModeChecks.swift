@@ -110,6 +110,28 @@ extension SimulatedFederation {
             plan.newKeysWhileAlone, "I112", "entry \(index.rawValue) brings material while a region is alone")
     }
 
+    /// I116: a region that goes alone counts the earlier writes of material that the other region lacks.
+    func checkWritesUnderWay(before index: LogIndex, of group: GroupID, in known: GroupHistory) {
+        guard let opening = known.applied[index], known.termsAlone.contains(opening.term), known.start == nil,
+            let mode = known.wraps.view.placement?.mode, mode.term == opening.term.rawValue,
+            case .beginMode? = (try? KeyCommandCodec.decode(opening.payload))?.body,
+            let other = known.membership.value.regions.first(where: { $0.name != mode.aloneIn })
+        else { return }
+        // The writes before an earlier term alone were counted then, and a backup may have them by now.
+        let counted = known.applied.filter { $0.key < index && known.termsAlone.contains($0.value.term) }.keys.max()
+        let unshared = known.firstIndexes.count { payload, earlier in
+            guard earlier < index, earlier > counted ?? .zero, let term = known.applied[earlier]?.term,
+                case .key(let outcome) = known.outcomes[earlier], outcome.refusal == nil,
+                (try? KeyCommandCodec.decode(payload))?.body.addsMaterial == true
+            else { return false }
+            let position = LogPosition(term: term, index: earlier)
+            return !other.voters.contains { isLost($0) || hasEntry(position, of: group, on: $0) }
+        }
+        checker.require(
+            mode.unshared.count >= unshared, "I116",
+            "group \(group.rawValue): entry \(index.rawValue) counts \(mode.unshared.count) of \(unshared) writes")
+    }
+
     /// I115: why the placement has no failover, or nil.
     func pendingFailover(of work: SimulatedManager.GroupWork) -> String? {
         guard plan.hasTwoRegions, work.group != SimulationPlan.directory, let known = checker.groups[work.group] else {

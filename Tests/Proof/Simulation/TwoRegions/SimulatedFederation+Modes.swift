@@ -30,8 +30,9 @@ extension SimulatedFederation {
         case .goAlone(let request, let command, let term):
             tellWitness(command, at: holder) { [unowned self] in
                 checker.groups[group]?.grants[.init(term: term, candidate: node.replica)] = request.region
-                let grant = AloneGrant(
-                    request, term: term, command: SimulatedManager.payload(request.opening(of: term)))
+                let grant = AloneGrant(request, term: term) {
+                    SimulatedManager.payload(request.opening(of: term, after: $0))
+                }
                 turn(node, [.goAlone(group, grant) { _ in }])
             }
         case .report(let command): tellWitness(command, at: holder) {}

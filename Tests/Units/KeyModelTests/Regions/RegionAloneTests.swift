@@ -119,6 +119,17 @@ struct RegionAloneTests {
         #expect(unshared(in: group) == 0)
     }
 
+    @Test func `the writes under way count when the region goes alone, and not when it is elected again`() {
+        var group = alone(newKeysWhileAlone: true)
+        group.goBack()
+        for _ in 0..<2 {
+            _ = group.apply(.beginMode(.alone(region: "eu-west", term: group.term, writesUnderWay: 3)))
+            #expect(unshared(in: group) == 3)
+        }
+        _ = group.apply(Self.backup(through: group.index))
+        #expect(unshared(in: group) == 0)
+    }
+
     @Test func `a backup of this history covers the writes up to its position`() {
         var group = alone(newKeysWhileAlone: true)
         _ = group.apply(Self.newKey(1))

@@ -13,6 +13,7 @@ struct ModeCodecTests {
     @Test func `the bytes of a change of mode are fixed for ever`() throws {
         let rows: [(change: ModeChange, bytes: String)] = [
             (.alone(region: "a", term: 7), "d205050807120161"),
+            (.alone(region: "a", term: 7, writesUnderWay: 2), "d2050708071201612002"),
             (.both(term: 7, Self.lineage), "d2050808071a0408011002"),
             (.both(term: 7, WitnessLineage(origin: 0, recovery: 0)), "d2050408071a00"),
         ]

@@ -105,6 +105,21 @@ struct ModeStepTests {
         #expect(step(in: scene) == row.expected)
     }
 
+    @Test func `a term alone begins with the number of requests for material that were under way`() {
+        func logged(_ body: KeyCommand.Body, request: UInt8? = nil) -> LoggedCommand {
+            let idempotency = request.map { Idempotency(key: [$0], requestDigest: [1]) }
+            let command = ReplicaFixture.command(body, idempotency: idempotency)
+            return LoggedCommand(KeyCommandCodec.encode(command), term: Term(2))
+        }
+        let create = ReplicaFixture.create("eu/acme/orders", id: 1)
+        let uncommitted = [
+            logged(create, request: 1), logged(create, request: 1), logged(create, request: 2), logged(create),
+            logged(.beginMode(.both(term: 2, Self.lineage))), LoggedCommand([0xff], term: Term(2)),
+        ]
+        let opening = AloneRequest(region: "a", lineage: Self.lineage).opening(of: Term(3), after: uncommitted)
+        #expect(opening == .beginMode(.alone(region: "a", term: 3, writesUnderWay: 3)))
+    }
+
     @Test func `a replica's witness is the latest that its rows or the rest of its log name`() throws {
         func logged(_ lineage: WitnessLineage, inTerm term: UInt64) -> LoggedCommand {
             let command = ReplicaFixture.command(.beginMode(.both(term: 2, lineage)))
