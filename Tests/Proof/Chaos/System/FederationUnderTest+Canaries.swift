@@ -13,7 +13,17 @@ extension FederationUnderTest {
         var configuration = try self.configuration()
         configuration.endpoints.removeAll { $0.node != leader }
         configuration.asksOthers = false
-        let client = try await callers.client(configuration, on: callers.harnessLoop)
+        let client = try await FailoverClient(configuration, eventLoop: callers.harnessLoop)
+        do {
+            try await plantCanaries(in: placement, by: client)
+        } catch {
+            await client.close()
+            throw error
+        }
+        await client.close()
+    }
+
+    private func plantCanaries(in placement: String, by client: FailoverClient) async throws {
         let tenant = Self.canary()
         let policy = Self.canary()
         let statement = Self.canary()
