@@ -101,6 +101,19 @@ struct SurvivorChoiceTests {
         }
     }
 
+    @Test func `a plan may give up the former disk of a node only if it has heard the new one`() throws {
+        let found = survey(Holder(node: "a", index: 10), Holder(node: "b", index: 8))
+        let choice = try SurvivorChoice(for: "eu", in: found)
+        var planned = plan(keeping: "a", upTo: 10, lost: ["a", "c"])
+        planned.returned = ["a"]
+        try choice.check(planned)
+
+        planned.lost = ["b", "c"]
+        planned.returned = ["b"]
+        let text = refusal { try choice.check(planned) }
+        #expect(text.hasPrefix("node b is not lost"))
+    }
+
     @Test func `an adoption prefers a group that the directory does not know, and a node that is not fenced`() throws {
         let adoption = PlacementAdoption(of: "eu", timeout: .seconds(1))
         let forgotten = survey(Holder(node: "a", index: 90), Holder(node: "b", group: 7, index: 5))

@@ -37,8 +37,11 @@ struct EpochKeyCheck {
         return [problem]
     }
 
+    /// The receipt of a lost disk does not count for the survivor that has taken its place.
     private func isAtOtherSurvivor(_ epoch: Epoch) -> Bool {
-        let owners = epoch.receipts.compactMap { evidence.directory.node(ReplicaID($0.replica).node)?.name }
+        let lost = survey.lost.map(\.replica)
+        let disks = epoch.receipts.map { ReplicaID($0.replica) }.filter { !lost.contains($0) }
+        let owners = disks.compactMap { evidence.directory.node($0.node)?.name }
         return survey.survivors.contains { $0.node != evidence.node && owners.contains($0.node) }
     }
 

@@ -30,7 +30,9 @@ package struct RecoveredHistory: Sendable {
         self.evidence = evidence
     }
 
-    private var lost: [ReplicaID] { plan.survey.lost.map(\.replica) }
+    /// The replicas to fence. A former disk of this node may still vote in its log, but was fenced when the node
+    /// rejoined, and the directory refuses a claim that names the claimant's node as lost.
+    private var lost: [ReplicaID] { plan.survey.lost.map(\.replica).filter { !$0.sharesNode(with: evidence.replica) } }
     private var highestTerm: Term { plan.survivors.map(\.log.term).max() ?? .zero }
 
     /// What the node does, in order.

@@ -7,7 +7,8 @@ package struct SurvivorSurvey: Sendable {
     package private(set) var survivors: [(node: String, log: LogReport)] = []
     /// Holders that do not answer, each node once. A non-voter may have followed the lost majority, and so have writes
     /// and epoch keys of which the new history knows nothing. Its fence keeps the former out. Receipts wait for
-    /// the latter, through the rows or through `DirectoryState.unknownDisks`.
+    /// the latter, through the rows or through `DirectoryState.unknownDisks`. A node whose new disk is a survivor is
+    /// here too while its former disk has a vote.
     package private(set) var lost: [(node: String, replica: ReplicaID)] = []
     /// Learners of the directory that do not answer, and those that have left a placement. They are not fenced.
     package private(set) var silentLearners: [String] = []

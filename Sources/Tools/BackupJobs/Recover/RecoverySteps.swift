@@ -127,7 +127,7 @@ struct RecoverySteps {
         // The survivor may be the one that is cut off.
         let running = group.replicas.filter { $0.condition == .running }.map(\.node)
         let members = picture.facts.nodes.filter { $0.state == .member }.map(\.name)
-        if let alive = plan.lost.first(where: { running.contains($0) && members.contains($0) }) {
+        if let alive = plan.unheard(among: running.filter(members.contains)) {
             throw StepComesTooEarly(description: "\(alive) answers this command, and \(best.node) cannot reach it")
         }
         if plan.approvedBy.count < plan.threshold {

@@ -40,7 +40,7 @@ package struct SurvivorChoice {
     package func check(_ plan: Claviger_V1_RecoverResponse) throws {
         let holders = replicas.filter { !$0.isNodeFenced }.map(\.node)
         // The survivor may be the one that is cut off.
-        if let alive = plan.lost.first(where: holders.contains) {
+        if let alive = plan.unheard(among: holders) {
             throw CommandFailure(
                 "node \(alive) is not lost: it answers this command, although the survivors cannot reach it")
         }
@@ -68,6 +68,15 @@ package struct SurvivorChoice {
             "node \(fenced.node) is fenced, and has the most recent data, up to entry \(fenced.end.index) of term "
                 + "\(fenced.end.term): run `claviger recover`, or run `claviger node rejoin \(fenced.node) "
                 + "--keep-stores` and retry this command, or stop that node to give up its writes")
+    }
+}
+
+extension Claviger_V1_RecoverResponse {
+    /// One of these nodes, whose replicas answer the command, that the plan gives up because its survivor did not hear
+    /// it. A node that is back with a new disk may be a survivor, while only its former disk is lost.
+    func unheard(among running: [String]) -> String? {
+        let heard = survivors.map(\.node).filter(returned.contains)
+        return lost.first { running.contains($0) && !heard.contains($0) }
     }
 }
 

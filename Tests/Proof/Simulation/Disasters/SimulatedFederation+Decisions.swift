@@ -151,7 +151,11 @@ extension SimulatedFederation {
         record(.management, node, about: job.group, "claims the group")
         let payload = SimulatedManager.payload(.claimGroup(claim))
         propose(payload, to: SimulationPlan.directory, for: job, at: node) { [unowned self] applied in
-            guard case .group(let row)? = applied.outcome as? DirectoryOutcome, let founder = row.founder else {
+            let outcome = applied.outcome as? DirectoryOutcome
+            if case .rejected(let refusal)? = outcome, refusal.reason == .malformedClaim {
+                checker.fail("I39", "\(node.name) makes a claim that no directory would ever take")
+            }
+            guard case .group(let row)? = outcome, let founder = row.founder else {
                 return events.note(.claimRefused)
             }
             checkAbsentHoldersAreFenced(of: row, in: node.directory.state)

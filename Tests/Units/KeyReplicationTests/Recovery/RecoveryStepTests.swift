@@ -130,6 +130,11 @@ struct RecoveryStepTests {
             scene.evidence.placement?.storedKeys = []
             scene.answer(2, with: Scene.log(40, isFenced: true))
         },
+        .init("a key that only the former disk of another survivor had", "epochKeyLost") { scene in
+            scene.evidence.placement?.storedKeys = []
+            scene.replaceDisk(of: 2)
+            scene.answer(2, incarnation: 2, with: Scene.log(40))
+        },
         .init("an entry that cannot be read", "corruption") { $0.tail = [[0xFF]] },
         .init("a non-voter with the keys in use", ordinary + ", warned") { scene in
             try scene.beginEpoch()
@@ -241,6 +246,18 @@ struct RecoveryStepTests {
         }
     }
 
+    @Test func `a new disk goes on although the former one has a vote in its log, and does not fence itself`() throws {
+        let scene = try Scene()
+        scene.replaceDisk(of: 1)
+        let plan = try scene.recovery().plan
+        #expect([plan.survivors.map(\.node), plan.lost, plan.returned] == [["n1"], ["n1", "n2", "n3"], ["n1"]])
+
+        let actions = try scene.actions()
+        guard case .claim(let claim) = actions[0] else { throw KMSError(.internalError, "\(actions)") }
+        #expect(claim.replica == ReplicaID(node: 1, incarnation: 2).rawValue)
+        #expect(claim.lost.map(\.replica) == Scene.replicas(2, 3))
+    }
+
     @Test func `names the directory's former voters, unless they are named or even`() throws {
         var state = try Scene().evidence.directory
         #expect(state.commandToKeepVotes(of: [3, 1, 2]) == .setVoters([1, 2, 3]))
@@ -254,6 +271,15 @@ extension Scene {
     fileprivate func demoteNode() {
         evidence.directory.groups[0].replicas = Self.replicas(2, 3)
         evidence.directory.groups[0].nonVoters = Self.replicas(1)
+    }
+
+    /// The node has rejoined with an empty disk, which learns while the former one still has its vote.
+    fileprivate func replaceDisk(of node: Int) {
+        let disk = ReplicaID(node: node, incarnation: 2)
+        evidence.directory.nodes[node - 1] = Self.node(UInt16(node), incarnation: 2)
+        evidence.directory.groups[0].replicas[node - 1] = disk.rawValue
+        evidence.own?.members = Membership(voters: Self.members(1, 2, 3).voters, learners: [disk])
+        if node == 1 { evidence.replica = disk }
     }
 
     fileprivate func recovery() throws(KMSError) -> RecoveryStep {
