@@ -1,6 +1,10 @@
 """What becomes of the stores of fenced nodes, and of clients that meet them."""
 
+import os
 import shutil
+import signal
+import time
+from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 from disasters import (
@@ -18,10 +22,13 @@ from disasters import (
     give_up_west_and_central,
     insist,
     launch,
+    log_of,
     lose,
 )
 
 from local_federation import ROOT, wait_for
+from local_federation.nodes import running_pid
+from local_federation.waiting import PATIENCE_SECONDS
 
 LATE = "eu/acme/late"
 
@@ -95,6 +102,29 @@ def test_a_recovery_gives_up_only_the_former_incarnation_of_a_node_that_is_back(
     plan = insist(federation, "placement", "recover", "eu", "--dry-run")
 
     assert f"the former {WEST}, the former {CENTRAL} are given up" in plan.text + plan.stderr
+
+
+def test_a_placement_is_recovered_while_a_survivor_has_a_new_disk_without_a_vote(federation, ciphertext):
+    lose(federation, CENTRAL)
+    earlier = len(log_of(federation, CENTRAL))
+    west = running_pid(federation.directory / "nodes" / WEST)
+    launch(federation, CENTRAL)
+
+    # The new disk gets its vote milliseconds after its rows, so neither `wait_for` nor a command is quick enough.
+    with ThreadPoolExecutor() as pool:
+        pool.submit(federation.claviger, "node", "rejoin", CENTRAL, check=False)
+        deadline = time.monotonic() + PATIENCE_SECONDS
+        while "snapshot installed raft.group=2" not in log_of(federation, CENTRAL)[earlier:]:
+            assert time.monotonic() < deadline, f"{CENTRAL} has not got the rows"
+            time.sleep(0.002)
+        os.kill(west, signal.SIGKILL)
+
+    def can_write() -> bool:
+        federation.claviger("recover", "--yes", check=False)
+        return federation.claviger("key", "rotate", KEY, "--timeout", "3", check=False).code == 0
+
+    wait_for("the placement takes writes again", can_write)
+    insist(federation, "decrypt", *at(federation, CENTRAL), stdin=ciphertext)
 
 
 def test_fenced_nodes_that_keep_their_stores_take_the_recovered_history(federation, ciphertext):
