@@ -8,7 +8,7 @@ import Testing
 import Topology
 
 /// A smaller volume of what `claviger-bench hostile` throws.
-@Suite(.serialized, .enabled(if: Programs.areBuilt, Programs.absence), .timeLimit(.minutes(4)))
+@Suite(.serialized, .enabled(if: Programs.areBuilt, Programs.absence), .timeLimit(.minutes(4)), .tags(.flooding))
 struct HostileTests {
     @Test("Malformed input on every port disturbs nobody", arguments: [UInt64(20_261_123)], [true, false])
     func hostile(seed: UInt64, attacksHTTP: Bool) async throws {
