@@ -109,6 +109,8 @@ def test_a_map_without_its_console_looks_unknown(healthy, start_console, browser
     wait_until_well(browser)
 
 
+# Twenty nodes take the whole machine. Beside other tests, the browser misses its 30 seconds for a script.
+@pytest.mark.timed
 def test_twenty_regions_with_fifty_placements_can_be_read(start_federation, start_console, browser, tmp_path):
     jurisdictions = ("EU", "US", "CH", "JP")
     regions = {f"{name.lower()}-{place}": name for name in jurisdictions for place in PLACES}
