@@ -15,9 +15,11 @@ NOT_OFFERED = [
 ]
 VERDICT = "178 passed, 0 failed"
 
-pytestmark = pytest.mark.skipif(
+needs_clients = pytest.mark.skipif(
     not (ROOT / ".build/aws-programs/installed").exists(), reason="SKIPPED: clients are missing; run make deps-aws"
 )
+# The suite gives a node 60 seconds to make an RSA key of 4,096 bits.
+pytestmark = [needs_clients, pytest.mark.timed]
 
 
 @pytest.fixture
