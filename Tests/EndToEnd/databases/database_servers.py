@@ -306,9 +306,11 @@ class MariaDB(Database):
     def initialize(self) -> None:
         options = ["--no-defaults", f"--basedir={UNPACKED / 'usr'}", f"--datadir={self.folder / 'data'}"]
         options += ["--skip-name-resolve", "--innodb-log-file-size=8M"]
+        # A server that starts deletes all temporary tables in that folder, also those of another server.
+        options += [f"--tmpdir={self.folder}"]
         owner = f"--auth-root-socket-user={self._OWNER}"
         self.run(str(UNPACKED / "usr/bin/mariadb-install-db"), *options, owner, "--skip-test-db")
-        options += [f"--user={self._OWNER}", f"--socket={self.folder / 'socket'}", f"--tmpdir={self.folder}"]
+        options += [f"--user={self._OWNER}", f"--socket={self.folder / 'socket'}"]
         options += ["--bind-address=127.0.0.1", f"--port={self.port}"]
         options += [f"--ssl-cert={self.authority}", f"--ssl-key={self.folder / 'server.key'}"]
         # The program must not depend on the server's usual way of quoting.
