@@ -51,14 +51,14 @@ def leave_only_geneva(site: TwoRegions) -> None:
     await_own_recovery(site)
 
 
+def planned_steps(site: TwoRegions) -> list[str]:
+    plan = site.claviger("recover --dry-run --output json", check=False).stdout
+    return kinds(json.loads(plan)["steps"]) if plan else []
+
+
 def await_own_recovery(site: TwoRegions) -> None:
     """Waits until the directory works again, so that only the placement is recovered."""
-
-    def needs_only_its_own_recovery() -> bool:
-        plan = site.claviger("recover --dry-run --output json", check=False).stdout
-        return bool(plan) and kinds(json.loads(plan)["steps"]) == ["recover"]
-
-    wait_for("the plan is to recover ch", needs_only_its_own_recovery)
+    wait_for("the plan is to recover ch", lambda: planned_steps(site) == ["recover"])
 
 
 def recover(site: TwoRegions, options: str = "") -> dict:
@@ -129,9 +129,10 @@ def test_a_backup_that_is_ahead_does_not_end_the_hold(site):
 
     shutil.rmtree(data_of(federation, ZURICH))
     launch(federation, ZURICH)
+    wait_for("Zurich answers with its empty disk", lambda: "rejoin-empty" in planned_steps(site))
     report = recover(site, "--backups srv/backups")
 
-    assert "restore" in kinds(report["done"])
+    assert "restore" in kinds(report["done"]), report
     assert kinds(report["needs"]) == ["open"]
     await_refusal(federation, "held", "decrypt", "--identity", "app", stdin=site.ciphertext(KEPT))
 
