@@ -2,6 +2,7 @@
 
 import json
 import shutil
+from collections.abc import Callable
 
 import pytest
 from disasters import (
@@ -51,14 +52,17 @@ def leave_only_geneva(site: TwoRegions) -> None:
     await_own_recovery(site)
 
 
-def planned_steps(site: TwoRegions) -> list[str]:
-    plan = site.claviger("recover --dry-run --output json", check=False).stdout
-    return kinds(json.loads(plan)["steps"]) if plan else []
+def await_plan(site: TwoRegions, description: str, is_awaited: Callable[[dict], bool], options: str = "") -> None:
+    def has_come() -> bool:
+        plan = site.claviger(f"recover --dry-run --output json {options}", check=False).stdout
+        return bool(plan) and is_awaited(json.loads(plan))
+
+    wait_for(description, has_come)
 
 
 def await_own_recovery(site: TwoRegions) -> None:
     """Waits until the directory works again, so that only the placement is recovered."""
-    wait_for("the plan is to recover ch", lambda: planned_steps(site) == ["recover"])
+    await_plan(site, "the plan is to recover ch", lambda plan: kinds(plan["steps"]) == ["recover"])
 
 
 def recover(site: TwoRegions, options: str = "") -> dict:
@@ -129,7 +133,7 @@ def test_a_backup_that_is_ahead_does_not_end_the_hold(site):
 
     shutil.rmtree(data_of(federation, ZURICH))
     launch(federation, ZURICH)
-    wait_for("Zurich answers with its empty disk", lambda: "rejoin-empty" in planned_steps(site))
+    await_plan(site, "Zurich answers", lambda plan: "start-node" not in kinds(plan["needs"]), "--backups srv/backups")
     report = recover(site, "--backups srv/backups")
 
     assert "restore" in kinds(report["done"]), report
