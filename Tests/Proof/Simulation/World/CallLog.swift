@@ -14,8 +14,8 @@ struct CallLog {
     }
 
     private enum Kind {
-        /// `endedStale` where the last attempt was refused without effect.
-        case write(payload: [UInt8], endedStale: Bool)
+        /// `leftNoRecord` where the last attempt was refused, and no idempotency record keeps that refusal.
+        case write(payload: [UInt8], leftNoRecord: Bool)
         case read(asOf: LogIndex)
     }
 
@@ -26,6 +26,9 @@ struct CallLog {
         var askedAt: UInt64
         var kind: Kind
         var reply: Reply?
+
+        /// The request of a write whose refusal left no record.
+        var refusedPayload: [UInt8]? { if case .write(let payload, true) = kind { payload } else { nil } }
     }
 
     /// States that the checker may look at in one search, before it says that it does not know.
@@ -44,13 +47,13 @@ struct CallLog {
         }
         // A copy of the request may still be accepted, after a new wrap or when both regions work again.
         guard !outcome.leavesNoRecord else {
-            return add(pending, client, .write(payload: payload, endedStale: true), reply: nil)
+            return add(pending, client, .write(payload: payload, leftNoRecord: true), reply: nil)
         }
         guard let answer = KeyAnswer(outcome) else { return }
         // A repeated request gets the answer of the first entry, whose index is not known here.
         let revision = pending.attempts == 1 ? applied.position.index.rawValue : nil
         let reply = Reply(answer: answer, at: answeredAt, revision: revision, history: history.number)
-        add(pending, client, .write(payload: payload, endedStale: false), reply: reply)
+        add(pending, client, .write(payload: payload, leftNoRecord: false), reply: reply)
     }
 
     mutating func read(
@@ -65,7 +68,7 @@ struct CallLog {
     /// Nobody said what became of it: a write may have happened, a read says nothing.
     mutating func gaveUp(_ pending: SimulatedClient.Pending, _ client: Int) {
         guard case .write(_, let payload) = pending.call else { return }
-        add(pending, client, .write(payload: payload, endedStale: false), reply: nil)
+        add(pending, client, .write(payload: payload, leftNoRecord: false), reply: nil)
     }
 
     private mutating func add(_ pending: SimulatedClient.Pending, _ client: Int, _ kind: Kind, reply: Reply?) {
@@ -86,9 +89,8 @@ struct CallLog {
     /// One verdict on all placements that have had one history, and one on each time of service of the others.
     func verdicts(in groups: GroupHistories) -> [LinearizabilityVerdict] {
         let broken = Set(calls.map(\.group)).filter { groups[$0]?.hasChangedRows == true }
-        let unbroken = calls.filter { call in
-            if case .write(_, endedStale: true) = call.kind { false } else { !broken.contains(call.group) }
-        }
+        let answered = calls.filter { $0.refusedPayload == nil }
+        let unbroken = (answered + overtakenRefusals(in: groups)).filter { !broken.contains($0.group) }
         var verdicts = [Self.verdict(on: unbroken, from: [:])]
         for group in broken.sorted() {
             guard let kept = groups[group] else { continue }
@@ -100,6 +102,17 @@ struct CallLog {
             }
         }
         return verdicts
+    }
+
+    func overtakenRefusalCount(in groups: GroupHistories) -> UInt64 { UInt64(overtakenRefusals(in: groups).count) }
+
+    /// The writes that were refused without a record, and of which the log has applied another copy.
+    private func overtakenRefusals(in groups: GroupHistories) -> [Call] {
+        let refused = calls.filter { $0.refusedPayload != nil }
+        return Set(refused.map(\.group)).sorted().flatMap { group in
+            let firstIndexes = groups[group]?.firstIndexes ?? [:]
+            return refused.filter { $0.group == group && $0.refusedPayload.flatMap { firstIndexes[$0] } != nil }
+        }
     }
 
     /// The calls that took effect there. One that another history answered has no answer in this one.

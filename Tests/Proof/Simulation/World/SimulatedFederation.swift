@@ -202,6 +202,7 @@ package final class SimulatedFederation {
         checkAuditRows()
         checkRecordsAfterFlood()
         for client in clients { if let pending = client.pending { log.gaveUp(pending, client.number) } }
+        events.note(.appliedAfterRefusal, log.overtakenRefusalCount(in: checker.groups))
         for verdict in log.verdicts(in: checker.groups) {
             switch verdict {
             case .linearizable: events.note(.historyOrdered)

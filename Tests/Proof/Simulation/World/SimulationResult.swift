@@ -192,7 +192,7 @@ package enum RareEvent: Int, Hashable, Sendable, CaseIterable {
     case laterHolderNamed, receiptAwaitedLaterHolder, stopAwaitedBacklog, renewalAwaitedBacklog
     case keptReplicaShowedLead, diskOfForgottenMoveDestroyed, forbiddenPartnerRowLost
     case destructionDelayedByNetwork, approversLeftInBacklog, attestedReceiptReopened
-    case historyOrdered, historyUnknown
+    case appliedAfterRefusal, historyOrdered, historyUnknown
 
     /// The event that has this name in a report.
     package init?(name: String) {
