@@ -110,14 +110,22 @@ package struct TurnoverService: Sendable {
                     "there is no such former holder: see `claviger placement epochs \(placement)`" + advice)
             }
             // A node that rejoined with its stores has a new incarnation, and the same disk.
-            guard await !remnants.isReported(by: node, of: try PlacementName(placement)) else {
-                throw KMSError(
-                    reason: .replicaStillNeeded,
-                    "node \(node) keeps a remnant of placement \(placement), which can open destroyed keys: see "
-                        + "`claviger doctor`")
+            if let leftover = await remnants.leftover(at: node, of: try PlacementName(placement)) {
+                throw Self.refusalToAttest(leftover, at: node, of: placement)
             }
             return .attestWipe(replica: wipe.replica, by: context.principal)
         }
+    }
+
+    private static func refusalToAttest(_ leftover: Leftover, at node: String, of placement: String) -> KMSError {
+        let (what, advice) =
+            switch leftover {
+            case .remnant: ("a remnant", "see `claviger doctor`")
+            case .epochKey: ("an epoch key", "try again once it serves the placement, or destroy its disk")
+            }
+        return KMSError(
+            reason: .replicaStillNeeded,
+            "node \(node) keeps \(what) of placement \(placement), which can open destroyed keys: \(advice)")
     }
 
     private func manageEpochs(

@@ -4,15 +4,9 @@ import Cluster
 package import KeyCrypto
 package import KeyModel
 import KeyReplication
-package import Peering
 package import Raft
 package import ServiceCore
 import Synchronization
-
-extension PeerService {
-    /// Asks a node how many remnants of a placement it keeps.
-    package static let remnantCount = PeerService(rawValue: 27)
-}
 
 /// Keeps the rows of a replica that loses to another history, until the placement itself says that it contains them,
 /// or has merged or discarded them. The rules are in `docs/design/recovery.md`.
@@ -51,13 +45,7 @@ package final class RemnantKeeper: Sendable {
         transfer = RemnantTransfer(core: core, store: store, keys: keys)
         VerdictCall.call.serve(at: core)
         ErasureCall.call.serve(at: core)
-        core.cluster.network.serve(.remnantCount) { [weak self] _, body in
-            guard let self else { throw KMSError(.overloaded, "the node is shutting down") }
-            var reader = try PeerBodyReader(body)
-            let placement = try PlacementName(try reader.text(limit: 64))
-            try reader.finish()
-            return PeerBodyWriter(numbers: [UInt64(try await countAfterReview(of: placement))]).bytes
-        }
+        serveLeftovers()
     }
 
     // MARK: Keeping
@@ -138,24 +126,6 @@ package final class RemnantKeeper: Sendable {
         (try? files.store.list())?.contains { $0.placement == placement.rawValue } ?? true
     }
 
-    /// Whether the node says that it keeps a remnant of the placement. One that is down, or older, says nothing.
-    package func isReported(by node: String, of placement: PlacementName) async -> Bool {
-        if node == core.node { return (try? await countAfterReview(of: placement)) != 0 }
-        guard let replica = core.directory.state.nodes.first(where: { $0.name == node })?.replica else { return false }
-        let answer = try? await core.cluster.network.call(
-            .remnantCount, on: ReplicaID(replica), body: PeerBodyWriter(placement).bytes, timeout: .seconds(5))
-        guard let answer, var reader = try? PeerBodyReader(answer) else { return false }
-        return (try? reader.number()) != 0
-    }
-
-    /// An operator's next command must not fail for a remnant that the next review would erase.
-    private func countAfterReview(of placement: PlacementName) async throws -> Int {
-        await review(of: placement, within: .seconds(3))
-        // A fenced or diverged replica is about to become one.
-        let isComing = core.placements[placement].map { $0.status.isFenced || $0.status.hasDiverged } ?? false
-        return try files.store.list().count { $0.placement == placement.rawValue } + (isComing ? 1 : 0)
-    }
-
     // MARK: Erasing
 
     /// Reviews the remnants until cancelled.
@@ -203,6 +173,7 @@ package final class RemnantKeeper: Sendable {
         // Nobody knows which versions an unreadable remnant has, so only an operator can give it up.
         let counts = isReadable || verdict.state == .discarded
         if counts, verdict.allowsErasure {
+            try wipeEpochKeys(outlasting: name, of: placement)
             try await record(.remnantErased(id: name.id), in: placement)
             try await offload(for: placement) { try $0.store.eraseAndRemember(name) }
             return nil

@@ -35,6 +35,7 @@ extension SimulatedFederation {
         for known in plan.placements.compactMap({ checker.groups[$0.group] }) {
             known.strays[SimulatedNode.replica(of: node.number, offer.incarnation)] = known.strays[node.replica]
         }
+        node.formerReplicas.append(node.replica)
         node.incarnation = offer.incarnation
         disaster.fencedRecovery?.returning.removeAll { $0 === node }
         disaster.losses.removeAll { $0.node === node }
@@ -84,4 +85,8 @@ extension SimulatedFederation {
 extension SimulatedNode {
     /// Whether its replica has stopped and waits for a recovery.
     func keepsReplica(of group: GroupID) -> Bool { published(of: group)?.isFenced == true }
+
+    func hasStrayEpochKeys(of group: GroupID) -> Bool {
+        !StrayEpochKeys.among(epochKeys[group]?.keys.sorted() ?? [], at: replica, by: view(of: group)).isEmpty
+    }
 }

@@ -92,7 +92,7 @@ extension SimulatedFederation {
             } else if !exchange(&remnant.isSource, with: true) {
                 if !verdict.unknown.isEmpty { events.note(.remnantHadLostVersion) }
             } else if !plan.followsPlans, random.draw(below: 20) == 0 {
-                // An operator removes the folder, so that the node's wipe can be attested.
+                // An operator removes what is left by hand, so that the node's wipe can be attested.
                 erase(remnant, at: node, .remnantGivenUp)
             }
         }
@@ -110,6 +110,10 @@ extension SimulatedFederation {
         events.note(event)
         node.remnants.removeAll { $0 === remnant }
         node.erasedRemnants.append(remnant)
+        guard !node.hasRemnant(of: remnant.group), node.view(of: remnant.group) == nil,
+            StrayEpochKeys.goWithLastRemnant(of: remnant.rule.name, at: node.replica, in: node.directory.state)
+        else { return }
+        node.epochKeys[remnant.group] = nil
     }
 
     /// A holder puts a remnant on record before it gives its verdict, at the feature level that has such records.

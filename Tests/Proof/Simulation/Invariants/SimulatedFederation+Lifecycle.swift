@@ -172,6 +172,10 @@ extension SimulatedFederation {
                 "the receipt of \(name) is complete, and an epoch key of \(replica.label) leads to it")
         }
         for node in nodes {
+            let spared = node.formerReplicas.contains(where: history.holders.contains) ? node.epochKeys[group] : nil
+            checker.require(
+                spared?.values.contains { history.leads(from: $0, to: known.key) } != true, "I35",
+                "the receipt of \(name) is complete, and an epoch key that \(node.name) has kept leads to it")
             // A disk that turns up late reopens a receipt, which I98 checks.
             let kept = node.remnants.filter { $0.group == group && !$0.isSalvaged }.flatMap(\.epochKeys.values)
             checker.require(

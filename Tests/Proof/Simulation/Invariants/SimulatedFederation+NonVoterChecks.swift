@@ -58,10 +58,15 @@ extension SimulatedFederation {
         let nonVoters = manager.work[manager.place(of: group)].everNonVoters
         for replica in history.holders.sorted() where nonVoters.contains(SimulatedNode.number(of: replica)) {
             guard !receipt.holders.contains(where: { $0.replica == replica.rawValue }) else { continue }
-            let store = epochKeys(of: replica, in: group, history)
+            let store = epochKeys(of: replica, in: group, history) ?? [:]
+            guard store.values.contains(where: { history.leads(from: $0, to: key) }) else { continue }
+            // An earlier incarnation stands for a disk with which the node has rejoined, until that is attested.
+            let present = node(SimulatedNode.number(of: replica))
+            let earlier = present.replica == replica ? present.formerReplicas : []
+            let isNamed = receipt.holders.contains { $0.confirmedAt == nil && earlier.contains(ReplicaID($0.replica)) }
+            if isNamed { events.note(.receiptNamedEarlierIncarnation) }
             checker.require(
-                store?.values.contains { history.leads(from: $0, to: key) } != true, "I79",
-                "the receipt of \(name) omits \(replica.label), whose epoch key leads to it")
+                isNamed, "I79", "the receipt of \(name) omits \(replica.label), whose epoch key leads to it")
         }
     }
 

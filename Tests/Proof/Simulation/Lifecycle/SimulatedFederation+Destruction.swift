@@ -95,13 +95,28 @@ extension SimulatedFederation {
                 let node = node(SimulatedNode.number(of: replica))
                 let isGone = node.replica != replica || target.dead.contains(node.number)
                 guard isGone || !plan.isReconfigured && node.epochKeys[group] == nil,
-                    streams[.operators].draw(below: 15) == 0,
+                    streams[.operators].draw(below: 15) == 0
+                        || node.formerReplicas.contains(replica) && hasOverlookedEpochKey(node, in: group, history),
                     let leader = leader(of: group), !node.hasRemnant(of: group), !node.keepsReplica(of: group)
                 else { continue }
+                // A disk with which the node has rejoined is not destroyed, so the node must not object.
+                if node.formerReplicas.contains(replica), node.hasStrayEpochKeys(of: group) {
+                    events.note(.attestationAwaitedEpochKey)
+                    continue
+                }
                 history.lostDisks[replica] = nil
                 if node.replica == replica { node.epochKeys[group] = nil }
                 request(.lifecycle(.attestWipe(replica: replica.rawValue, by: "operator")), of: group, at: leader)
             }
+        }
+    }
+
+    /// Operators aim at this moment: the node has the key of a retired epoch whose wipes do not name it.
+    private func hasOverlookedEpochKey(_ node: SimulatedNode, in group: GroupID, _ history: WrapHistory) -> Bool {
+        guard let store = node.epochKeys[group] else { return false }
+        return store.keys.compactMap(history.view.epoch).contains { epoch in
+            epoch.state == .retired && !epoch.wipes.isEmpty
+                && !epoch.wipes.contains { $0.replica == node.replica.rawValue }
         }
     }
 

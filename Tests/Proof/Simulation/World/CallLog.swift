@@ -87,10 +87,11 @@ struct CallLog {
     // MARK: Judging
 
     /// One verdict on all placements that have had one history, and one on each time of service of the others.
-    func verdicts(in groups: GroupHistories) -> [LinearizabilityVerdict] {
+    func judge(in groups: GroupHistories) -> (verdicts: [LinearizabilityVerdict], overtakenRefusals: UInt64) {
         let broken = Set(calls.map(\.group)).filter { groups[$0]?.hasChangedRows == true }
         let answered = calls.filter { $0.refusedPayload == nil }
-        let unbroken = (answered + overtakenRefusals(in: groups)).filter { !broken.contains($0.group) }
+        let overtaken = overtakenRefusals(in: groups)
+        let unbroken = (answered + overtaken).filter { !broken.contains($0.group) }
         var verdicts = [Self.verdict(on: unbroken, from: [:])]
         for group in broken.sorted() {
             guard let kept = groups[group] else { continue }
@@ -101,10 +102,8 @@ struct CallLog {
                 }
             }
         }
-        return verdicts
+        return (verdicts, UInt64(overtaken.count))
     }
-
-    func overtakenRefusalCount(in groups: GroupHistories) -> UInt64 { UInt64(overtakenRefusals(in: groups).count) }
 
     /// The writes that were refused without a record, and of which the log has applied another copy.
     private func overtakenRefusals(in groups: GroupHistories) -> [Call] {

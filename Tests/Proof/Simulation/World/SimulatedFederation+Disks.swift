@@ -13,6 +13,7 @@ extension SimulatedFederation {
         node.forgetful = nil
         for (group, store) in node.epochKeys { checker.groups[group]?.wraps.lostDisks[node.replica] = store }
         node.epochKeys = [:]
+        node.formerReplicas = []
         node.remnants = []
         node.erasedRemnants = []
         node.auditRows = [:]

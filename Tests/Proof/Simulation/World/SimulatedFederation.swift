@@ -202,8 +202,9 @@ package final class SimulatedFederation {
         checkAuditRows()
         checkRecordsAfterFlood()
         for client in clients { if let pending = client.pending { log.gaveUp(pending, client.number) } }
-        events.note(.appliedAfterRefusal, log.overtakenRefusalCount(in: checker.groups))
-        for verdict in log.verdicts(in: checker.groups) {
+        let (verdicts, overtakenRefusals) = log.judge(in: checker.groups)
+        events.note(.appliedAfterRefusal, overtakenRefusals)
+        for verdict in verdicts {
             switch verdict {
             case .linearizable: events.note(.historyOrdered)
             case .unknown: events.note(.historyUnknown)

@@ -100,6 +100,8 @@ final class SimulatedNode {
     let region: String
     var clock: SimulatedClock
     var incarnation: UInt16 = 1
+    /// Its earlier incarnations on this disk, whose stores it has kept.
+    var formerReplicas: [ReplicaID] = []
     /// Which disk is in it: changes when it is replaced.
     var storeID: [UInt8]
     var disk: SimulatedDisk

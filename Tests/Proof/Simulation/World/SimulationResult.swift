@@ -163,6 +163,7 @@ package enum RareEvent: Int, Hashable, Sendable, CaseIterable {
     case backupRestored, restoreTakenOver, restoreAbandoned, abandonRefused, changesRedone, heldPlacementOpened
     case keysRestoredInPart, versionReturned
     case remnantWritten, remnantHadUnappliedKey, remnantHadLostVersion, remnantAwaitedVoters, remnantErased
+    case attestationAwaitedEpochKey, receiptNamedEarlierIncarnation
     case remnantGivenUp
     case trailContained, trailLackedWrite
     case planEmptied, planInterrupted, fencedDiskReadmitted, diskSalvaged, lostWriteRepeated, warningAcknowledged
